@@ -114,15 +114,15 @@ export class NodeParts implements StoreContext {
   readonly writeBuffer: WriteBuffer
   readonly commit: GroupCommit
   readonly outbox: Outbox
-  readonly sides: BucketDoubleBuffer
+  readonly doubleBuffer: BucketDoubleBuffer
   readonly ranges: RangeReader
   readonly replicas: ReplicaSet
   readonly cluster: Cluster
   readonly mapWatches: MapWatchRegistry
   readonly peerManager: PeerManager
   readonly health: MemberHealth
-  readonly routes: RelayManager
-  readonly otherClusters: DuplicateClusterDetector
+  readonly relayManager: RelayManager
+  readonly duplicateClusters: DuplicateClusterDetector
   readonly calls: RpcDispatcher
   readonly repairs: RecordRepairer
   readonly logRepairs: LogRepairer
@@ -221,19 +221,21 @@ export class NodeParts implements StoreContext {
       },
       () => this.cluster.entry
     )
-    this.sides = new BucketDoubleBuffer(this, boot)
+    this.doubleBuffer = new BucketDoubleBuffer(this, boot)
     this.ranges = new RangeReader(this)
     this.replicas = new ReplicaSet(this, this.events, { tuning, promisedMs: boot.node.promiseMs }, replicasRandom)
     this.cluster = new Cluster(this, this.replicas, this.time, this.events)
     this.mapWatches = new MapWatchRegistry(this.cluster)
     this.peerManager = new PeerManager(this, peersRandom)
     this.health = new MemberHealth(options.peer, this.cluster, this.peerManager)
-    this.routes = new RelayManager(this, this.peerManager)
-    this.otherClusters = new DuplicateClusterDetector(this, this.peerManager)
+    this.relayManager = new RelayManager(this, this.peerManager)
+    this.duplicateClusters = new DuplicateClusterDetector(this, this.peerManager)
     this.calls = new RpcDispatcher(this)
-    this.calls.on('route-report', FROM_MEMBERS, (report, from, nowMs) => this.routes.recordReport(from, report, nowMs))
+    this.calls.on('route-report', FROM_MEMBERS, (report, from, nowMs) =>
+      this.relayManager.recordReport(from, report, nowMs)
+    )
     this.calls.on('sightings', FROM_MEMBERS, ({ sightings }, _from, nowMs) =>
-      this.otherClusters.recordSightings(sightings, nowMs)
+      this.duplicateClusters.recordSightings(sightings, nowMs)
     )
     this.repairs = new RecordRepairer(this)
     this.logRepairs = new LogRepairer(this)
@@ -257,15 +259,15 @@ export class NodeParts implements StoreContext {
     this.watches = new WatchService(this, locations, this.gateway)
     this.pubsub = new PubSub(this, this.watches)
     this.scanCursors = new ScanCursorTable(this, this.calls, this.gateway)
-    const held = new ExportRegistry(this)
-    this.exportCalls = new ExportCallHandler(this, this.calls, this.gateway, held)
-    this.queries = new QueryExecutor(this, listingCache, held, this.programHost)
+    const exportRegistry = new ExportRegistry(this)
+    this.exportCalls = new ExportCallHandler(this, this.calls, this.gateway, exportRegistry)
+    this.queries = new QueryExecutor(this, listingCache, exportRegistry, this.programHost)
     this.listings = new ListingScheduler(this.cluster)
     this.store = new StoreCallDispatcher(this, readOptimistically, () => this.pubsub.reportLoss())
     const { blocked } = this.store
-    this.receivedRequests = new PeerRequestHandler(this, this.scanCursors, held, blocked)
+    this.receivedRequests = new PeerRequestHandler(this, this.scanCursors, exportRegistry, blocked)
     this.claims = new ClaimConfirmer(this, this.calls, this.gateway, blocked)
-    this.transactions = new TransactionService(this, held)
+    this.transactions = new TransactionService(this, exportRegistry)
     this.snapshots = new SnapshotReceiver(this)
     this.snapshotSender = new SnapshotSender(this, verified, this.scrubber)
     this.transferProgress = new ReplicaTransferProgress(this, this.snapshots, this.rebalancer)
@@ -276,8 +278,8 @@ export class NodeParts implements StoreContext {
       this.time,
       this.store.receipts,
       this.peerManager,
-      this.routes,
-      this.otherClusters,
+      this.relayManager,
+      this.duplicateClusters,
       this.rebalancer,
       this.calls,
       this.repairs,
@@ -287,7 +289,7 @@ export class NodeParts implements StoreContext {
       this.integrity,
       this.mapWatches,
       this.scanCursors.lookups,
-      held,
+      exportRegistry,
       this.listings,
       listingCache,
       this.exportCalls.fetching,

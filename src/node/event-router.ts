@@ -179,7 +179,7 @@ export class EventRouter implements PartListener {
   }
 
   onForeignPeer(peer: PeerId, hello: Hello): void {
-    this.#parts.otherClusters.onForeignPeer(peer, hello, this.nowMs)
+    this.#parts.duplicateClusters.onForeignPeer(peer, hello, this.nowMs)
   }
 
   onMemberMarked(peer: PeerId): void {
@@ -242,7 +242,7 @@ function dispatchDamage(parts: NodeParts, { key, reason }: Damage): void {
     const record = parseDataKey(key)
     // Only the active side holds a bucket's data. Repair a record only if it is on that side. A record on the inactive
     // side is about to be deleted, or is checked again when it is read.
-    if (parts.sides.dataKey(record.bucket, record.key).equals(key))
+    if (parts.doubleBuffer.dataKey(record.bucket, record.key).equals(key))
       parts.repairs.reportDamage(record.bucket, record.key, reason, 'disk')
   } else repairMetadataRecord(parts, key, reason)
 }
@@ -257,7 +257,7 @@ export function dispatchCompletion(parts: NodeParts, completion: Completion, now
       parts.replicas.retired.clearRanges(completion.partition, completion.rest)
       return
     case 'draft-range-cleared':
-      parts.sides.rangeCleared(completion.partition, completion.at)
+      parts.doubleBuffer.rangeCleared(completion.partition, completion.at)
       return
     case 'ranges-read':
       parts.ranges.onCompleted(completion)

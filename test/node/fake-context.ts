@@ -20,7 +20,7 @@ export const fakeContext = (parts: Fake<ClusterContext> = {}): ClusterContext =>
   fake({
     log: silentLogger,
     turn: { nowMs: 0 },
-    otherClusters: {},
+    duplicateClusters: {},
     ...parts,
     options: { ...parts.options, tuning: { ...defaultTuning, ...parts.options?.tuning } }
   })

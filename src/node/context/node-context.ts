@@ -81,7 +81,7 @@ export interface NodeContext extends Pick<
   readonly commit: GroupCommit
   readonly writeBuffer: WriteBuffer
   readonly filters: DatabaseBloomFilters
-  readonly sides: BucketDoubleBuffer
+  readonly doubleBuffer: BucketDoubleBuffer
   readonly ranges: RangeReader
   readonly outbox: Outbox
   readonly cluster: ClusterView

@@ -196,7 +196,7 @@ export class CoordinatorService implements ChangeReview {
 
   /** Returns the input of `failureTolerance`, based on the masters' reports to the coordinator. */
   #toleranceView(map: ClusterMap, nowMs: number): ToleranceView {
-    const { replicas, health, routes } = this.#node
+    const { replicas, health, relayManager } = this.#node
     return {
       nowMs,
       map,
@@ -206,7 +206,7 @@ export class CoordinatorService implements ChangeReview {
       isPresent: (member: MemberId) => health.isPresent(member),
       isFaulty: (partition, member) => health.faults.has(partition, member),
       reported: () => 0,
-      relayedPairs: () => routes.pairs
+      relayedPairs: () => relayManager.pairs
     }
   }
 }

@@ -37,17 +37,17 @@ const gone = (reason: string): ExportResponse => failure({ code: 'export_gone', 
 export class ExportCallHandler {
   readonly #node: ClusterContext
   readonly #gateway: Gateway
-  readonly #held: ExportRegistry
+  readonly #exportRegistry: ExportRegistry
   /**
    * Requests for export pages that are in flight to other nodes. They are never resent, since the duplicate response
    * would only queue behind the original. The client retries instead.
    */
   readonly fetching: PeerRequestTable
 
-  constructor(node: ClusterContext, calls: RpcDispatcher, gateway: Gateway, held: ExportRegistry) {
+  constructor(node: ClusterContext, calls: RpcDispatcher, gateway: Gateway, exportRegistry: ExportRegistry) {
     this.#node = node
     this.#gateway = gateway
-    this.#held = held
+    this.#exportRegistry = exportRegistry
     this.fetching = new PeerRequestTable(calls, gateway, Infinity)
   }
 
@@ -141,7 +141,7 @@ export class ExportCallHandler {
         peer,
         deadlineMs: turn.nowMs + timeoutMs,
         attempt: (id) => {
-          if (peer === undefined) this.#held.respond(query, (result) => this.fetching.settle(id, result))
+          if (peer === undefined) this.#exportRegistry.respond(query, (result) => this.fetching.settle(id, result))
           else sendQuery(this.#node, peer, { id, bucket: toBucket(0), query, timeoutMs })
         },
         abort: () =>

@@ -17,14 +17,14 @@ import { ReplicaScanServer } from './scans/replica-scan-server.js'
  */
 export class QueryExecutor {
   readonly scans: ReplicaScanServer
-  readonly #held: ExportRegistry
+  readonly #exportRegistry: ExportRegistry
   readonly #node: ClusterContext
   readonly #host: Host
 
-  constructor(node: ClusterContext, listings: ListingCache, held: ExportRegistry, host: Host) {
+  constructor(node: ClusterContext, listings: ListingCache, exportRegistry: ExportRegistry, host: Host) {
     this.#node = node
     this.#host = host
-    this.#held = held
+    this.#exportRegistry = exportRegistry
     this.scans = new ReplicaScanServer(node, listings)
   }
 
@@ -62,7 +62,7 @@ export class QueryExecutor {
         this.#count(queue, work, query, moment)
         return
       case 'hold': {
-        const result = this.#held.hold(queue, work.bucket)
+        const result = this.#exportRegistry.hold(queue, work.bucket)
         work.settle(result.kind === 'failed' ? result : { kind: 'query', result, ageMsMax: 0 })
         return
       }

@@ -16,7 +16,7 @@ export interface ClusterContext extends NodeContext {
   readonly peerManager: PeerHealth
   readonly health: MemberHealth
   readonly fitnessMonitor: FitnessMonitor
-  readonly routes: RelayManager
+  readonly relayManager: RelayManager
   /** `DuplicateClusterDetector`. */
-  readonly otherClusters: { readonly rejection: string | undefined; readonly conflict: KvErrorDetail | undefined }
+  readonly duplicateClusters: { readonly rejection: string | undefined; readonly conflict: KvErrorDetail | undefined }
 }

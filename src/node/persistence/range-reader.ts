@@ -85,7 +85,7 @@ export type RangeOutcome<Result> =
 export interface RangeReaderParts {
   readonly effects: Effects
   readonly disk: DiskReader
-  readonly sides: BucketDoubleBuffer
+  readonly doubleBuffer: BucketDoubleBuffer
   readonly writeBuffer: WriteBuffer
   readonly turn: Turn
 }
@@ -93,7 +93,7 @@ export interface RangeReaderParts {
 /** The applied state of some buckets at one moment. Its `readView` has to be closed. */
 export interface FrozenState {
   readonly readView: ReadView
-  readonly sides: Pick<BucketDoubleBuffer, 'dataKey'>
+  readonly doubleBuffer: Pick<BucketDoubleBuffer, 'dataKey'>
   readonly writeBuffer: Pick<WriteBuffer, 'unflushed' | 'blocksOf'>
 }
 
@@ -133,8 +133,8 @@ export class RangeReader {
    * @throws {DiskError}
    */
   freeze({ first, last }: BucketRange): FrozenState {
-    const { disk, sides, writeBuffer } = this.#parts
-    const isBack = [...sides.now]
+    const { disk, doubleBuffer, writeBuffer } = this.#parts
+    const isBack = [...doubleBuffer.now]
     // Copy the writes, because the next write of a key changes the write buffer's object.
     const unflushed = [...writeBuffer.unflushed]
       .filter(({ bucket }) => bucket >= first && bucket <= last)
@@ -142,7 +142,7 @@ export class RangeReader {
     const blocks = Array.from({ length: last - first + 1 }, (_, at) => writeBuffer.blocksOf(toBucket(first + at)))
     return {
       readView: disk.readView(),
-      sides: { dataKey: (bucket, key) => dataKey(bucket, key, isBack[bucket]) },
+      doubleBuffer: { dataKey: (bucket, key) => dataKey(bucket, key, isBack[bucket]) },
       writeBuffer: { unflushed, blocksOf: (bucket) => blocks[bucket - first] ?? [] }
     }
   }
@@ -156,7 +156,7 @@ export class RangeReader {
     done: (outcome: RangeOutcome<BucketResult>) => void,
     frozen?: FrozenState
   ): void {
-    const { sides, writeBuffer } = frozen ?? this.#parts
+    const { doubleBuffer, writeBuffer } = frozen ?? this.#parts
     let reads: readonly BucketRead[] = []
     let unflushed: readonly Unflushed[][] = []
     this.readRaw(
@@ -165,8 +165,8 @@ export class RangeReader {
         unflushed = collectUnflushed(writeBuffer, reads)
         return reads.map(
           ({ bucket, from, to, reverse, countMax, bytesMax, headsSuffice = false, givesDamage = false }) => ({
-            from: sides.dataKey(bucket, from),
-            to: sides.dataKey(bucket, to),
+            from: doubleBuffer.dataKey(bucket, from),
+            to: doubleBuffer.dataKey(bucket, to),
             reverse,
             countMax,
             bytesMax,

@@ -89,7 +89,7 @@ export class PubSub implements PubSubApi {
   subscribe(subscriber: Subscriber, topics: readonly Topic[], done: (failure: Failed | undefined) => void): void {
     let detail = subscriber.requester?.invalidation?.()
     for (const { name } of topics) detail ??= validateName(name)
-    if (!topics.every(isSentinelEvent)) detail ??= this.#node.otherClusters.conflict
+    if (!topics.every(isSentinelEvent)) detail ??= this.#node.duplicateClusters.conflict
     const isFirst = this.#subscriptions.count === 0
     detail ??= this.#subscriptions.add(subscriber, topics, (added) => this.notifications.checkLimit(added))
     if (detail !== undefined) return done({ kind: 'failed', detail })
@@ -123,7 +123,7 @@ export class PubSub implements PubSubApi {
       options.requester?.invalidation?.() ??
       validateName(publication.channel) ??
       validatePayload(publication.payload) ??
-      this.#node.otherClusters.conflict
+      this.#node.duplicateClusters.conflict
     if (detail !== undefined) return callback({ kind: 'failed', detail })
     const entries = this.#topics.matching(publication)
     const links = this.links.to(entries)

@@ -51,7 +51,7 @@ function createPlaceholder(
   key: Uint8Array,
   expiresAtMs: number | undefined
 ): Uint8Array {
-  const storageKey = node.sides.dataKey(bucket, key)
+  const storageKey = node.doubleBuffer.dataKey(bucket, key)
   const revision = toRevision(0)
   const entry = parseExpiryKey(key)
   if (entry === undefined)
@@ -62,7 +62,7 @@ function createPlaceholder(
   const other = copyInMemory(node, name) ?? readCopy(node, name, true)
   const head =
     other.kind === 'record'
-      ? headOf(node.sides.dataKey(bucket, entry.record), other.record)
+      ? headOf(node.doubleBuffer.dataKey(bucket, entry.record), other.record)
       : other.kind === 'damaged'
         ? other.remains.head
         : undefined

@@ -82,8 +82,8 @@ export const holeFor = (storageKey: Uint8Array, { hole, head }: Remains): Uint8A
  * @param headSuffices true if the caller needs only the record's header. A large value is then not read. Its checksum
  * cannot be verified, so the result is `damaged`, with the header in `remains`
  */
-export function readCopy({ disk, sides }: NodeContext, name: RecordName, headSuffices = false): StoredCopy {
-  const key = sides.dataKey(name.bucket, name.key)
+export function readCopy({ disk, doubleBuffer }: NodeContext, name: RecordName, headSuffices = false): StoredCopy {
+  const key = doubleBuffer.dataKey(name.bucket, name.key)
   const damaged = (damage: Damage): StoredCopy => ({
     kind: 'damaged',
     remains: extractRemains(damage),
@@ -108,11 +108,14 @@ export function readCopy({ disk, sides }: NodeContext, name: RecordName, headSuf
 }
 
 /** Looks a record up in memory: in the write buffer or the value cache. Undefined if neither has it. */
-export function copyInMemory({ writeBuffer, sides }: NodeContext, { bucket, key }: RecordName): StoredCopy | undefined {
+export function copyInMemory(
+  { writeBuffer, doubleBuffer }: NodeContext,
+  { bucket, key }: RecordName
+): StoredCopy | undefined {
   const known = writeBuffer.get(bucket, key, recordText(bucket, key))
   if (known === undefined) return undefined
   if (known.value === undefined) return { kind: 'absent' }
-  return { kind: 'record', record: encodeValueRecord(sides.dataKey(bucket, key), known.value) }
+  return { kind: 'record', record: encodeValueRecord(doubleBuffer.dataKey(bucket, key), known.value) }
 }
 
 /**

@@ -645,7 +645,7 @@ export class RecordRepairer implements RecordRepairs {
   }
 
   #storageKey({ bucket, key }: RecordName): Uint8Array {
-    return this.#node.sides.dataKey(bucket, key)
+    return this.#node.doubleBuffer.dataKey(bucket, key)
   }
 
   #log(level: 'info' | 'warn' | 'error', message: string, job: Job): void {

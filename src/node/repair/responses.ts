@@ -36,7 +36,7 @@ export function buildRecordResponse(
     newest.kind === 'record'
       ? newest.record
       : newest.kind === 'damaged'
-        ? holeFor(node.sides.dataKey(bucket, key), newest.remains)
+        ? holeFor(node.doubleBuffer.dataKey(bucket, key), newest.remains)
         : undefined
   const hasOlder = onDisk.kind === 'record' && (record === undefined || Buffer.compare(record, onDisk.record) !== 0)
   const replica = holderOf(node, bucket)

@@ -130,7 +130,7 @@ export class ReplicaSet implements ReplicaOwner, ReplicaRegistry {
     options: ReplicaSetOptions,
     random: Prng
   ) {
-    const { commit, disk, events, sides, writeBuffer, filters, log } = node
+    const { commit, disk, events, doubleBuffer, writeBuffer, filters, log } = node
     const { tuning } = options
     const buckets = this.#owners
     this.#node = node
@@ -161,7 +161,15 @@ export class ReplicaSet implements ReplicaOwner, ReplicaRegistry {
     const changing = { replicas: this, buckets, retired: this.retired, events, commit, log }
     this.splitAndMerge = new SplitMergeHandler(changing)
     this.quorumLossRecovery = new QuorumLossRecovery(changing)
-    this.#machineParts = { commit, disk, sides, writeBuffer, filters, results: owner, neighbours: this.splitAndMerge }
+    this.#machineParts = {
+      commit,
+      disk,
+      doubleBuffer,
+      writeBuffer,
+      filters,
+      results: owner,
+      neighbours: this.splitAndMerge
+    }
   }
 
   startAgain(): void {
@@ -613,8 +621,8 @@ export class ReplicaSet implements ReplicaOwner, ReplicaRegistry {
     for (const { partition, records } of this.#replicas)
       uses.push({ ...logRange(partition), neededBytes: records.bytes })
     for (const { machine } of this.queues.all())
-      uses.push(...this.#node.sides.usesOf(machine.slice, machine.storedBytes))
-    return [...uses, ...this.#node.sides.drafts]
+      uses.push(...this.#node.doubleBuffer.usesOf(machine.slice, machine.storedBytes))
+    return [...uses, ...this.#node.doubleBuffer.drafts]
   }
 
   /**

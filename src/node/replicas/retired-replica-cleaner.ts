@@ -107,7 +107,7 @@ export class RetiredReplicaCleaner {
     if (buckets !== undefined) this.#buckets.claim(partition, buckets)
     // The log's key range is cleared too: the log was already deleted record by record, but that misses any damaged
     // records.
-    this.clearRanges(partition, [logRange(partition), ...stateRanges(partition, buckets, this.#node.sides.now)])
+    this.clearRanges(partition, [logRange(partition), ...stateRanges(partition, buckets, this.#node.doubleBuffer.now)])
   }
 
   /**

@@ -399,7 +399,7 @@ export class Gateway implements RequestOwner {
 
   #checkAdmission(partition: PartitionId | undefined, requester: Requester | undefined): KvErrorDetail | undefined {
     if (this.#closed) return { code: 'stopping' }
-    const { rejection } = this.#node.otherClusters
+    const { rejection } = this.#node.duplicateClusters
     if (rejection !== undefined) return { code: 'not_ready', reason: rejection }
     const { requestsMax } = this.#options
     const isFull =

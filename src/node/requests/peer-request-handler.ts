@@ -40,7 +40,7 @@ export interface ClaimSource {
 export class PeerRequestHandler {
   readonly #node: ClusterContext
   readonly #scanCursors: CursorLookup
-  readonly #held: ExportSource
+  readonly #exportRegistry: ExportSource
   readonly #claims: ClaimSource
   /** How many forwarded requests may wait at once; further ones are rejected. */
   readonly requestsMax: number
@@ -51,10 +51,10 @@ export class PeerRequestHandler {
   readonly #mapComparisons: PeerRateLimiter
   readonly #waiting = new PendingRequestIds()
 
-  constructor(node: ClusterContext, places: CursorLookup, held: ExportSource, claims: ClaimSource) {
+  constructor(node: ClusterContext, places: CursorLookup, exportRegistry: ExportSource, claims: ClaimSource) {
     this.#node = node
     this.#scanCursors = places
-    this.#held = held
+    this.#exportRegistry = exportRegistry
     this.#claims = claims
     this.requestsMax = REMOTE_REQUESTS_FACTOR * node.options.tuning.requestsMax
     this.#mapComparisons = new PeerRateLimiter(node.cluster)
@@ -108,7 +108,8 @@ export class PeerRequestHandler {
       settle({ kind: 'query', result: { kind: 'place', after: this.#scanCursors.keyOf(request.query) }, ageMsMax: 0 })
       return
     }
-    if (request.op === 'query' && request.query.kind === 'held') return this.#held.respond(request.query, settle)
+    if (request.op === 'query' && request.query.kind === 'held')
+      return this.#exportRegistry.respond(request.query, settle)
     if (request.op === 'query' && request.query.kind === 'claims')
       return this.#claims.confirmClaims(request.query.tickets, (tickets) =>
         settle({ kind: 'query', result: { kind: 'claims', tickets }, ageMsMax: 0 })

@@ -4,7 +4,10 @@ import type { MetaKey } from '../../core/disk-format/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 
 /** The components of the node that own its metadata records. `NodeParts` implements this interface. */
-export interface RecordOwners extends Pick<ClusterContext, 'cluster' | 'commit' | 'events' | 'replicas' | 'sides'> {
+export interface RecordOwners extends Pick<
+  ClusterContext,
+  'cluster' | 'commit' | 'events' | 'replicas' | 'doubleBuffer'
+> {
   readonly watches: { dropChunk(sequence: number, reason: string): void }
 }
 
@@ -24,7 +27,7 @@ export function repairMetadataRecord(parts: RecordOwners, key: Uint8Array, reaso
 }
 
 function repairMeta(parts: RecordOwners, meta: MetaKey, key: Uint8Array, reason: string): boolean {
-  const { cluster, commit, events, replicas, sides, watches } = parts
+  const { cluster, commit, events, replicas, doubleBuffer, watches } = parts
   switch (meta.kind) {
     case 'node':
     case 'map':
@@ -33,7 +36,7 @@ function repairMeta(parts: RecordOwners, meta: MetaKey, key: Uint8Array, reason:
       cluster.storeAgain()
       return true
     case 'sides':
-      commit.put(key, encodeSides(sides.now))
+      commit.put(key, encodeSides(doubleBuffer.now))
       return true
     case 'peer':
       commit.delete(key) // deleted first, in case the peer is no longer known

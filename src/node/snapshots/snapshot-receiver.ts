@@ -343,19 +343,19 @@ export class SnapshotReceiver {
    * Begins to write an incoming snapshot as a draft. First waits until the data of any earlier draft has been deleted.
    */
   #beginDraft(install: Install, replica: Replica, range: BucketRange): void {
-    const { sides } = this.#node
+    const { doubleBuffer } = this.#node
     if (install.phase === 'abandoned') {
       this.#forget(install, 'it ended while an earlier one was being deleted')
       return
     }
     const draft = coveringRange(replica, range)
-    if (!sides.isFree(draft)) {
-      sides.afterNextDeletion(() => {
+    if (!doubleBuffer.isFree(draft)) {
+      doubleBuffer.afterNextDeletion(() => {
         this.#inNextTurn({ kind: 'leftovers-cleared', stream: install.stream })
       })
       return
     }
-    sides.begin(replica.partition, draft)
+    doubleBuffer.begin(replica.partition, draft)
     install.draft = draft
     install.phase = 'records'
     this.#next(install)
@@ -411,7 +411,7 @@ export class SnapshotReceiver {
     const range =
       replica === undefined
         ? undefined
-        : stateRanges(replica.partition, replica.machine.slice?.range, this.#node.sides.now)[at]
+        : stateRanges(replica.partition, replica.machine.slice?.range, this.#node.doubleBuffer.now)[at]
     if (range === undefined) {
       install.phase = 'records'
       this.#next(install)
@@ -423,7 +423,7 @@ export class SnapshotReceiver {
   }
 
   #records(install: Install, frame: SnapshotFrame & { kind: 'records' }): void {
-    const { commit, sides } = this.#node
+    const { commit, doubleBuffer } = this.#node
     let bytes = 0
     // Copy the records out of a frame that has large values. The disk keeps keys and small values in memory until a
     // checkpoint, and accounts only for their size. As views of the frame, they would keep its large values in memory
@@ -438,7 +438,7 @@ export class SnapshotReceiver {
       if (isDataKey(key)) {
         const record = isHole(value) ? this.#fillHole(install, key, value) : value
         commit.putParts(
-          sides.keyOf(key, install.draft !== undefined),
+          doubleBuffer.keyOf(key, install.draft !== undefined),
           isHole(record) ? [record] : splitValueRecord(key, record, LARGE_VALUE_BYTES)
         )
       } else if (install.replica?.partition === SYSTEM_PARTITION) commit.put(key, value)
@@ -462,10 +462,10 @@ export class SnapshotReceiver {
    * have the value if this node was unreachable when the sender requested it.
    */
   #fillHole(install: Install, key: Uint8Array, hole: Uint8Array): Uint8Array {
-    const { disk, sides } = this.#node
+    const { disk, doubleBuffer } = this.#node
     const head = decodeRecordHeader(key, hole)
     try {
-      const old = install.draft === undefined ? undefined : disk.get(sides.keyOf(key, false))
+      const old = install.draft === undefined ? undefined : disk.get(doubleBuffer.keyOf(key, false))
       const stored = old && decodeValueRecord(key, old)
       // The snapshot has only this record's header. If this replica's old record has the same revision, take the value
       // from there. Keep the snapshot's header, because the expiry may have changed without a new revision.
@@ -548,7 +548,7 @@ export class SnapshotReceiver {
    * since.
    */
   #replaceOld(install: Install, draft: BucketRange, header: SnapshotHeader, replica: Replica, nowMs: number): void {
-    const { replicas, sides } = this.#node
+    const { replicas, doubleBuffer } = this.#node
     const range = header.slice?.range ?? draft
     const both = coveringRange(replica, range)
     const crowded =
@@ -565,7 +565,7 @@ export class SnapshotReceiver {
         `partition ${replica.partition} does not need the snapshot as of ${header.lastIndex} any more`
       )
     replicas.splitAndMerge.freeBuckets(replica.partition, range)
-    sides.replace(
+    doubleBuffer.replace(
       replica.partition,
       both,
       replicas.splitAndMerge.keepSplitOff(replica.partition, range.last, storedKeys)
@@ -590,7 +590,7 @@ export class SnapshotReceiver {
     install.replica.isReceiving = false
     if (install.draft !== undefined) {
       install.replica.machine.installer.endInstall()
-      this.#node.sides.drop(install.replica.partition)
+      this.#node.doubleBuffer.drop(install.replica.partition)
     }
     this.#node.log.warn('a snapshot was not installed', {
       partition: install.replica.partition,

@@ -29,7 +29,7 @@ export class ClusterStateCache {
     const members = memberStates(view, map)
     const mayLead = possibleMasters(view, map)
     const relayed = relayedLinks(view)
-    const otherClusters = view.otherClusters.all
+    const otherClusters = view.duplicateClusters.all
     const withoutReplicas = view.cluster.handshakes.membersWithoutReplicas().map(({ hello }) => hello.name)
     if (options.hasNoReplicas === true) withoutReplicas.push(options.name)
     if (!this.#hasChanged(view, map, JSON.stringify([members, mayLead, relayed, otherClusters, withoutReplicas])))

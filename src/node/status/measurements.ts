@@ -89,7 +89,7 @@ function replicasOf({ cluster: { map }, replicas }: NodeView): ReplicaMeasuremen
   return found
 }
 
-function gossipOf({ cluster, peerManager, otherClusters, nowMs }: NodeView): GossipMeasurement {
+function gossipOf({ cluster, peerManager, duplicateClusters, nowMs }: NodeView): GossipMeasurement {
   const known = new Map(peerManager.membership.members().map((member) => [member.record.peer, member]))
   const members = { alive: 0, suspect: 0, dead: 0, left: 0, unknown: 0 }
   let separated = 0
@@ -104,7 +104,7 @@ function gossipOf({ cluster, peerManager, otherClusters, nowMs }: NodeView): Gos
   return {
     members,
     separated,
-    otherClusters: otherClusters.all.length,
+    otherClusters: duplicateClusters.all.length,
     connectedPeers: [...cluster.handshakes.peers].length,
     localHealth: peerManager.membership.localHealth,
     rttMsMax,

@@ -28,7 +28,7 @@ export function readinessReport(view: NodeView): ReadinessReport {
   const { cluster, replicas, commit } = view
   const map = cluster.map
   const broken = replicas.all.filter((replica) => replica.failure !== undefined)
-  const { rejection } = view.otherClusters
+  const { rejection } = view.duplicateClusters
   const decisive = [
     ...(rejection === undefined ? [] : [{ name: 'unique', ok: false, detail: rejection }]),
     {

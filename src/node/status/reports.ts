@@ -40,8 +40,8 @@ export interface NodeView {
   readonly transactions: TransactionService
   readonly commit: GroupCommit
   readonly health: MemberHealth
-  readonly routes: RelayManager
-  readonly otherClusters: DuplicateClusterDetector
+  readonly relayManager: RelayManager
+  readonly duplicateClusters: DuplicateClusterDetector
   readonly rebalancer: Rebalancer
   readonly transferProgress: ReplicaTransferProgress
   readonly integrity: IntegrityReporter
@@ -78,7 +78,7 @@ const mastersView = (view: NodeView): Omit<ToleranceView, 'isFaulty'> & MastersV
   isRunning: (member) => view.peerManager.isRunning(member) && !view.health.isHanging(member),
   isPresent: (member) => view.peerManager.isPresent(member),
   reported: () => view.rebalancer.reportedTolerance(view.nowMs),
-  relayedPairs: () => view.routes.pairs
+  relayedPairs: () => view.relayManager.pairs
 })
 
 /**
@@ -96,9 +96,9 @@ export function toleranceView(view: NodeView): ToleranceView {
 }
 
 /** The pairs of running members that have no direct route to each other, by name. */
-export function relayedLinks({ cluster: { map }, routes }: NodeView): RelayedLink[] {
+export function relayedLinks({ cluster: { map }, relayManager }: NodeView): RelayedLink[] {
   const nameOf = (member: MemberId): string => (map && memberById(map, member)?.name) ?? `member ${member}`
-  return routes.pairs.map(({ members: [one, other], relay, possibleRelays }) => ({
+  return relayManager.pairs.map(({ members: [one, other], relay, possibleRelays }) => ({
     members: [nameOf(one), nameOf(other)],
     through: relay === undefined ? undefined : nameOf(relay),
     possibleRelays: possibleRelays.map(nameOf)

@@ -127,7 +127,7 @@ export class WatchService implements ChangeListener, OwnWatches {
         else this.#watches.cancel(call.reader)
         return
       }
-      const rejection = this.#checkAdmission() ?? (isOwn ? undefined : this.#node.otherClusters.conflict)
+      const rejection = this.#checkAdmission() ?? (isOwn ? undefined : this.#node.duplicateClusters.conflict)
       if (rejection === undefined) this.#watches.start(call.request, call.reader, this.#node.turn.nowMs, isOwn)
       else rejectCall(call, rejection)
     })

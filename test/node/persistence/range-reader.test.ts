@@ -38,7 +38,7 @@ class RangeReaderFixture {
     fakeContext({
       effects: diskEffects(this.disk, { completed: this.#completed }),
       disk: this.disk,
-      sides: { now: new Array<boolean>(1024).fill(true), dataKey: (bucket, key) => dataKey(bucket, key, true) },
+      doubleBuffer: { now: new Array<boolean>(1024).fill(true), dataKey: (bucket, key) => dataKey(bucket, key, true) },
       writeBuffer: this as Pick<WriteBuffer, 'unflushed' | 'blocksOf'>,
       turn: {
         input: (input) => {

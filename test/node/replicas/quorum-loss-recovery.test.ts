@@ -114,7 +114,7 @@ class ReplicaSetFixture {
         commit,
         disk,
         effects,
-        sides: new BucketDoubleBuffer({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }),
+        doubleBuffer: new BucketDoubleBuffer({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }),
         writeBuffer: new WriteBuffer(),
         events: owner
       }),

@@ -35,7 +35,7 @@ suite('replicas that were removed from this node', ({ test }) => {
           }
         } as unknown as GroupCommit,
         effects: clearingAtOnce(() => former, cleared),
-        sides: { now: ALL_FRONT },
+        doubleBuffer: { now: ALL_FRONT },
         events: { replicasMayStart() {} }
       }),
       owners,
@@ -78,7 +78,7 @@ suite('replicas that were removed from this node', ({ test }) => {
           }
         } as unknown as GroupCommit,
         effects: clearingAtOnce(() => former, []),
-        sides: { now: ALL_FRONT },
+        doubleBuffer: { now: ALL_FRONT },
         events: {
           replicasMayStart() {
             startCount++
@@ -114,7 +114,7 @@ suite('replicas that were removed from this node', ({ test }) => {
             if (effect.kind === 'clear-range') awaited.push(effect.isAwaited())
           }
         },
-        sides: { now: ALL_FRONT },
+        doubleBuffer: { now: ALL_FRONT },
         events: { replicasMayStart() {} }
       }),
       new BucketOwnerTable(),

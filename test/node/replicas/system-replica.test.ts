@@ -91,7 +91,7 @@ function start(map: ClusterMap, boot: PartitionBoot | undefined) {
       commit,
       disk,
       effects,
-      sides: new BucketDoubleBuffer({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }),
+      doubleBuffer: new BucketDoubleBuffer({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }),
       writeBuffer: new WriteBuffer(),
       filters: { buildNext() {} },
       events: owner

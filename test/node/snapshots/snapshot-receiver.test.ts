@@ -89,7 +89,7 @@ class SnapshotReceiverFixture {
             this.waiting.push(call)
           }
         } as unknown as GroupCommit,
-        sides: { now: ALL_FRONT, isFree: () => true, begin() {} } as unknown as BucketDoubleBuffer,
+        doubleBuffer: { now: ALL_FRONT, isFree: () => true, begin() {} } as unknown as BucketDoubleBuffer,
         effects: {
           emit: (effect) => {
             this.#execute(effect)

@@ -63,11 +63,11 @@ export class ExportTreeReader {
   }
 
   #read(bucket: Bucket, record: Uint8Array, repaired: RepairedRecords): Uint8Array | undefined {
-    const { writeBuffer, sides, readView } = this.#state
+    const { writeBuffer, doubleBuffer, readView } = this.#state
     const text = recordText(bucket, record)
     this.#unflushed ??= new Map(Array.from(writeBuffer.unflushed, (write) => [write.text, write.value]))
     if (this.#unflushed.has(text)) return this.#unflushed.get(text)?.value
-    const key = sides.dataKey(bucket, record)
+    const key = doubleBuffer.dataKey(bucket, record)
     const fetched = repaired.get(text)
     if (fetched?.kind === 'record') return decodeValueRecord(key, fetched.record).value
     let bytes: Uint8Array | undefined

@@ -79,7 +79,7 @@ export interface ResultListener {
 /** The parts of the node that a partition's key-value state machine works with. */
 export interface KvMachineParts extends SliceParts {
   readonly commit: GroupCommit
-  readonly sides: BucketDoubleBuffer
+  readonly doubleBuffer: BucketDoubleBuffer
   readonly disk: DiskReader
   readonly filters: DatabaseBloomFilters
   readonly results: ResultListener
@@ -489,10 +489,10 @@ export class KvMachine implements KvMachineCore {
   }
 
   #storeWrites(): void {
-    const { commit, writeBuffer, sides } = this.#parts
+    const { commit, writeBuffer, doubleBuffer } = this.#parts
     for (const block of this.#unstoredBlocks)
       block.forEachRecord((key, value) => {
-        commit.add(encodeWrite(sides, block.bucket, key, value))
+        commit.add(encodeWrite(doubleBuffer, block.bucket, key, value))
       })
     if (this.#unstoredBlocks.length > 0) writeBuffer.storeBlocks(this.#unstoredBlocks, commit.gathering)
     this.#unstoredBlocks = []

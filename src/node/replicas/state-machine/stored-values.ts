@@ -10,7 +10,7 @@ import type { BucketDoubleBuffer } from '../../persistence/bucket-double-buffer.
 
 interface Source {
   readonly disk: DiskReader
-  readonly sides: BucketDoubleBuffer
+  readonly doubleBuffer: BucketDoubleBuffer
 }
 
 /**
@@ -34,8 +34,8 @@ const named = (error: unknown, bucket: Bucket, key: Uint8Array): unknown =>
     : error
 
 /** Reads a record from the disk. Returns undefined if there is none. @throws {DiskError | UnreadableRecord} */
-export function readStored({ disk, sides }: Source, bucket: Bucket, key: Uint8Array): StoredValue | undefined {
-  const storageKey = sides.dataKey(bucket, key)
+export function readStored({ disk, doubleBuffer }: Source, bucket: Bucket, key: Uint8Array): StoredValue | undefined {
+  const storageKey = doubleBuffer.dataKey(bucket, key)
   try {
     const record = disk.get(storageKey)
     return record === undefined ? undefined : decodeValueRecord(storageKey, record)
@@ -50,8 +50,8 @@ export function readStored({ disk, sides }: Source, bucket: Bucket, key: Uint8Ar
  * it reads the record on demand, and so is invalid once the record is overwritten.
  */
 export function peekStored(source: Source, bucket: Bucket, key: Uint8Array): StoredValue | undefined {
-  const { disk, sides } = source
-  const storageKey = sides.dataKey(bucket, key)
+  const { disk, doubleBuffer } = source
+  const storageKey = doubleBuffer.dataKey(bucket, key)
   try {
     const found = disk.peek === undefined ? disk.get(storageKey) : disk.peek(storageKey)
     if (found === undefined) return undefined

@@ -14,18 +14,18 @@ export const DIRTY_OVERHEAD_BYTES = 256
 
 interface WriteBackParts {
   readonly commit: GroupCommit
-  readonly sides: BucketDoubleBuffer
+  readonly doubleBuffer: BucketDoubleBuffer
   readonly writeBuffer: WriteBuffer
 }
 
 /** The disk operation that stores a record, or deletes it if `value` is undefined. */
 export function encodeWrite(
-  sides: BucketDoubleBuffer,
+  doubleBuffer: BucketDoubleBuffer,
   bucket: Bucket,
   record: Uint8Array,
   value: StoredValue | undefined
 ): DiskOperation {
-  const key = sides.dataKey(bucket, record)
+  const key = doubleBuffer.dataKey(bucket, record)
   if (value === undefined) return { kind: 'delete', key }
   if (value.value.length >= LARGE_VALUE_BYTES) return new MultipartPut(key, valueRecordParts(key, value))
   return { kind: 'put', key, value: encodeValueRecord(key, value) }
@@ -70,7 +70,7 @@ export class WriteBack {
     let bytes = 0
     while (bytes < bytesMax && !this.isEncoded) {
       const { bucket, key, value, sizeBytes } = this.#writes[this.#encoded.length]!
-      this.#encoded.push(encodeWrite(this.#parts.sides, bucket, key, value))
+      this.#encoded.push(encodeWrite(this.#parts.doubleBuffer, bucket, key, value))
       bytes += DIRTY_OVERHEAD_BYTES + sizeBytes
     }
     return bytes
