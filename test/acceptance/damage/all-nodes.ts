@@ -1,7 +1,7 @@
 import type { ScrubResult } from '../../../src/cli/output/scrub.js'
 import { eventually } from '../../process/processes.js'
-import { damageValue, pick } from './files.js'
-import { requestWithRetry } from './key-workload.js'
+import { damageValue, pick } from '../matrix/faults/data-files.js'
+import { requestWithRetry } from '../matrix/workloads/mixed-keys.js'
 import type { Round } from './rounds.js'
 
 /**

@@ -1,4 +1,4 @@
-import { damageAnyFile, damageOldSegment, pick, readFileVersions } from './files.js'
+import { damageAnyFile, damageOldSegment, pick, readFileVersions } from '../matrix/faults/data-files.js'
 import type { Round } from './rounds.js'
 import type { Exit, RestartableNode } from './cluster.js'
 

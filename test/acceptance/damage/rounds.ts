@@ -1,6 +1,6 @@
 import { Prng } from '../../../src/base/index.js'
 import { barText, formatTable } from '../../../src/cli/output/text.js'
-import { KeyWorkload } from './key-workload.js'
+import { KeyWorkload } from '../matrix/workloads/mixed-keys.js'
 import { DamageTestCluster } from './cluster.js'
 
 export interface Plan {

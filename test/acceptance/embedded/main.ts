@@ -6,7 +6,7 @@ import { option, parseOptions } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import type { Check } from '../checks.js'
 import { countThroughBlock, countThroughKills } from './applications.js'
-import { countThroughOneAddress, writeSteadily } from './connected.js'
+import { countThroughOneAddress, writeSteadily } from '../../bench/targets/steady-writes.js'
 
 const USAGE = `npm run suite -- embedded [kills] [block] [connect]    without a name: all
   --kills 6

@@ -1,6 +1,6 @@
 import { expect, suite } from '../../harness.js'
-import { findViolations } from './endurance.js'
-import type { Interval } from './endurance.js'
+import { findViolations } from '../matrix/workloads/saturation.js'
+import type { Interval } from '../matrix/workloads/saturation.js'
 
 const flat: Interval = {
   perSecond: 9000,

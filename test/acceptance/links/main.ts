@@ -13,7 +13,7 @@ import { runChecks, exitWithoutNamespaces } from '../checks.js'
 import type { Check } from '../checks.js'
 import { cacheOf } from '../fetched.js'
 import { addLatency } from './latency.js'
-import { pingByKubo } from './kubo.js'
+import { pingByKubo } from '../kubo/main.js'
 import { LinkTestCluster, LargeWriteWorkload } from './cluster.js'
 
 const USAGE = `npm run suite -- links [long] [slow] [fall] [kubo]    without a name: all

@@ -5,8 +5,8 @@ import { bucketOf, partitionOf } from '../../../src/core/placement/index.js'
 import { endWithTests } from '../../process/processes.js'
 import type { Observation, Status } from './client.js'
 import { HTTP, PARTITIONS } from './cluster.js'
-import { MACHINES, of } from './lab.js'
-import type { NetworkLab } from './lab.js'
+import { MACHINES, of } from '../matrix/network-lab.js'
+import type { NetworkLab } from '../matrix/network-lab.js'
 
 const CLIENT = fileURLToPath(new URL('client.js', import.meta.url))
 

@@ -1,6 +1,6 @@
 import { Cluster } from '../../support/cluster.js'
-import { addressOf, MACHINES, NETWORKS, PEER_PORT, TRANSLATED } from './lab.js'
-import type { NetworkLab } from './lab.js'
+import { addressOf, MACHINES, NETWORKS, PEER_PORT, TRANSLATED } from '../matrix/network-lab.js'
+import type { NetworkLab } from '../matrix/network-lab.js'
 
 export const PARTITIONS = 4
 const HTTP_PORT = 8080

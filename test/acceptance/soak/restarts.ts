@@ -1,7 +1,7 @@
 import { JoinedCluster } from '../../support/joined-cluster.js'
 import { waitUntilReady } from '../../support/cluster.js'
-import { risingFigures } from './figures.js'
-import type { Figures } from './figures.js'
+import { risingFigures } from '../matrix/workloads/resources/figures.js'
+import type { Figures } from '../matrix/workloads/resources/figures.js'
 import { measure, PROBED, formatFigures } from './soak.js'
 
 const SAY_EVERY = 10

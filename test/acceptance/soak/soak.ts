@@ -6,13 +6,13 @@ import { WriteLedger } from '../../support/ledger.js'
 import { SteadyLoad } from '../../support/steady-load.js'
 import { getStatus } from '../../support/cluster.js'
 import { directoryMib, residentMib } from '../../support/usage.js'
-import { risingFigures, SAMPLES_MIN } from './figures.js'
-import type { Figures } from './figures.js'
+import { risingFigures, SAMPLES_MIN } from '../matrix/workloads/resources/figures.js'
+import type { Figures } from '../matrix/workloads/resources/figures.js'
 import { pause } from '../../waiting.js'
-import { drawPlot } from './plot.js'
-import type { Sample } from './plot.js'
-import { PROBE_MARK } from './probe.js'
-import type { RetainedMemory } from './probe.js'
+import { drawPlot } from '../matrix/workloads/resources/plot.js'
+import type { Sample } from '../matrix/workloads/resources/plot.js'
+import { PROBE_MARK } from '../matrix/workloads/resources/probe.js'
+import type { RetainedMemory } from '../matrix/workloads/resources/probe.js'
 import { jobs, messages, scripts, shortLivedClients, startWorkloads, watches } from './workloads.js'
 
 /** Each node holds exactly three replicas, so that samples are comparable. */
@@ -35,7 +35,7 @@ const WARM_UP_MINUTES = 30
  * The environment of the nodes' processes. It makes Node.js preload `probe.ts`, which reports a process's memory use on
  * request.
  */
-export const PROBED = { NODE_OPTIONS: `--import ${new URL('probe.js', import.meta.url).href}` }
+export const PROBED = { NODE_OPTIONS: `--import ${new URL('../matrix/workloads/resources/probe.js', import.meta.url).href}` }
 
 /** Applies a fault to the node `name`, and repairs it. A node that replaces it is named `successor`. */
 type Fault = (nodes: JoinedCluster, name: string, successor: string) => Promise<void>

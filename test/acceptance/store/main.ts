@@ -5,11 +5,11 @@
 import { option, parseOptions } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import type { Check } from '../checks.js'
-import { fenceFrozenHolder } from './frozen-holder.js'
+import { fenceFrozenHolder } from '../matrix/faults/lock-holder.js'
 import { measureIdleWatches } from './idle-watches.js'
 import { countThroughKills } from './increments.js'
-import { watchThroughInterruptions } from './interrupted-watcher.js'
-import { scanWhileScaling } from './scan-while-scaling.js'
+import { watchThroughInterruptions } from '../matrix/workloads/watch-command.js'
+import { scanWhileScaling } from '../matrix/workloads/scans.js'
 
 const USAGE = `npm run suite -- store [increments] [lock] [scan] [watch] [idle-watches]    without a name: all
   --increments 1000  --clients 20  --kills 5  --ttl 3  --keys 1000000  --interruptions 10

@@ -9,8 +9,8 @@ import type { RequestInterceptor } from '../../client/backup/helpers.js'
 import { runClosedLoop } from '../../support/closed-loop.js'
 import { Cluster } from '../../support/cluster.js'
 import { pause } from '../../waiting.js'
-import { RedisConnection, TemporaryError, TRANSFER_CLIENTS } from './clients.js'
-import { BankModel } from './model.js'
+import { RedisConnection, TemporaryError, TRANSFER_CLIENTS } from '../matrix/workloads/transfers/clients.js'
+import { BankModel } from '../matrix/workloads/transfers/model.js'
 
 /** The longest pause of a client between two requests. Unthrottled clients would use all cores. */
 const PAUSE_MS_MAX = { transfer: 3000, read: 1000, snapshot: 10_000 }

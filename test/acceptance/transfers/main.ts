@@ -12,10 +12,10 @@ import { waitUntilReady, waitUntilRedundant } from '../../support/cluster.js'
 import { option, parseOptions } from '../../support/options.js'
 import { pause } from '../../waiting.js'
 import { exitWithoutNamespaces, exitWithTotals, reportCheck, runMain } from '../checks.js'
-import { RedisConnection, TRANSFER_CLIENTS } from './clients.js'
+import { RedisConnection, TRANSFER_CLIENTS } from '../matrix/workloads/transfers/clients.js'
 import { INJECTORS, NamespaceCluster } from './cluster.js'
 import { TransferLoad } from './load.js'
-import { ACCOUNTS } from './model.js'
+import { ACCOUNTS } from '../matrix/workloads/transfers/model.js'
 
 const USAGE = `npm run suite -- transfers [--seconds 900] [--logs DIR]    transfers among 1,000 accounts under faults and scaling
   --logs DIR    keeps the end of each node's log

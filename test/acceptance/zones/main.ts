@@ -4,7 +4,7 @@
  */
 import { option, parseOptions } from '../../support/options.js'
 import { runChecks, type Check } from '../checks.js'
-import { measureZoneLatency } from './distance.js'
+import { measureZoneLatency } from '../zone-latency/main.js'
 import { loseZone } from './lost-zone.js'
 
 const USAGE = `npm run suite -- zones [lost-zone] [distance]    without a name: all

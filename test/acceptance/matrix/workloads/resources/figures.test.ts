@@ -1,4 +1,4 @@
-import { expect, suite } from '../../harness.js'
+import { expect, suite } from '../../../../harness.js'
 import { risingFigures } from './figures.js'
 import type { Figures } from './figures.js'
 

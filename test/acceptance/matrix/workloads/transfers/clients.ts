@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { connect } from 'node:net'
-import { createDatabase, isTemporary } from '../../../src/client/database/index.js'
-import { HttpBackend } from '../../../src/client/http/index.js'
-import { CLOSED, RespClient } from '../../server/redis/resp-client.js'
-import type { Words } from '../../server/redis/resp-client.js'
+import { createDatabase, isTemporary } from '../../../../../src/client/database/index.js'
+import { HttpBackend } from '../../../../../src/client/http/index.js'
+import { CLOSED, RespClient } from '../../../../server/redis/resp-client.js'
+import type { Words } from '../../../../server/redis/resp-client.js'
 import type { Transfer } from './model.js'
 
 /** A failure that a fault or a concurrent transfer explains. Any other error fails the suite. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { suite } from '../../harness.js'
+import { suite } from '../../../../harness.js'
 import { BankModel } from './model.js'
 
 /** Checks a snapshot in which each write of an acknowledged transfer was applied this many times. */

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect } from '../../harness.js'
-import { eventually, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
-import { urlFlags, withCluster } from '../../support/cluster.js'
+import { expect } from '../../../harness.js'
+import { eventually, MAIN, NodeProcess, temporaryDirectory } from '../../../process/processes.js'
+import { urlFlags, withCluster } from '../../../support/cluster.js'
 
 const GOKEYDB = `"${process.execPath}" "${MAIN}"`
 /**

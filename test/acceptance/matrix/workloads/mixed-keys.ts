@@ -1,10 +1,10 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Prng } from '../../../src/base/index.js'
-import { LARGE_VALUE_BYTES } from '../../../src/core/disk-format/index.js'
-import { sendHttp, each, eventually, StopWaitingError } from '../../process/processes.js'
-import type { HttpResponse } from '../../process/processes.js'
-import type { RestartableNode } from './cluster.js'
+import type { Prng } from '../../../../src/base/index.js'
+import { LARGE_VALUE_BYTES } from '../../../../src/core/disk-format/index.js'
+import { sendHttp, each, eventually, StopWaitingError } from '../../../process/processes.js'
+import type { HttpResponse } from '../../../process/processes.js'
+import type { RestartableNode } from '../../damage/cluster.js'
 
 const KEY_COUNT = 160
 const COUNTER_COUNT = 8

@@ -1,11 +1,11 @@
 import { connect, createServer } from 'node:net'
 import type { AddressInfo, Socket } from 'node:net'
-import { expect } from '../../harness.js'
-import { eventually, NodeProcess } from '../../process/processes.js'
-import { pause } from '../../waiting.js'
-import { urlFlags, withCluster } from '../../support/cluster.js'
-import type { Cluster } from '../../support/cluster.js'
-import { startClosedLoop } from '../../support/closed-loop.js'
+import { expect } from '../../../harness.js'
+import { eventually, NodeProcess } from '../../../process/processes.js'
+import { pause } from '../../../waiting.js'
+import { urlFlags, withCluster } from '../../../support/cluster.js'
+import type { Cluster } from '../../../support/cluster.js'
+import { startClosedLoop } from '../../../support/closed-loop.js'
 
 const WRITER_COUNT = 4
 const KEY_COUNT = 50

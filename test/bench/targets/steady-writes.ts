@@ -7,9 +7,9 @@ import { expect } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
 import { pause } from '../../waiting.js'
 import { withCluster } from '../../support/cluster.js'
-import { IncrementWorkload, expectExactlyOnce, expectNoFailure, slowestMsOf } from './increment-workload.js'
-import type { CallEvent } from './increment-workload.js'
-import { fetchMetricSum } from './metrics.js'
+import { IncrementWorkload, expectExactlyOnce, expectNoFailure, slowestMsOf } from '../../acceptance/embedded/increment-workload.js'
+import type { CallEvent } from '../../acceptance/embedded/increment-workload.js'
+import { fetchMetricSum } from '../../acceptance/embedded/metrics.js'
 
 const WRITES_PER_SECOND = 2000
 const SOAK_KEY_COUNT = 100_000

@@ -1,13 +1,13 @@
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { temporaryDirectory } from '../../process/processes.js'
-import { VALUE_BYTES } from '../../support/requests.js'
-import { prepareWrk } from '../../support/wrk.js'
-import { option, parseOptions } from '../../support/options.js'
-import { median } from '../../support/statistics.js'
-import { LAYOUT_DEFAULT, startGoKeyDb } from '../../support/gokeydb-system.js'
-import { directoryMib, proportionalMib, stolenSeconds } from '../../support/usage.js'
+import { temporaryDirectory } from '../../../process/processes.js'
+import { VALUE_BYTES } from '../../../support/requests.js'
+import { prepareWrk } from '../../../support/wrk.js'
+import { option, parseOptions } from '../../../support/options.js'
+import { median } from '../../../support/statistics.js'
+import { LAYOUT_DEFAULT, startGoKeyDb } from '../../../support/gokeydb-system.js'
+import { directoryMib, proportionalMib, stolenSeconds } from '../../../support/usage.js'
 
 /** The column heading of each per-interval measurement. Disk and memory are those of the largest node. */
 const HEADINGS = {

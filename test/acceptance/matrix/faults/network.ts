@@ -1,7 +1,7 @@
-import type { NetworkTestCluster } from './cluster.js'
-import { NETWORKS, switchPortOf, TRANSLATED } from './lab.js'
-import type { NetworkLab } from './lab.js'
-import { pause } from '../../waiting.js'
+import type { NetworkTestCluster } from '../../network/cluster.js'
+import { NETWORKS, switchPortOf, TRANSLATED } from '../network-lab.js'
+import type { NetworkLab } from '../network-lab.js'
+import { pause } from '../../../waiting.js'
 
 /**
  * The network and the cluster that a fault acts on, and which machines hold the leading roles when the fault begins.

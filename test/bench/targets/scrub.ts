@@ -9,8 +9,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { prepareWrk } from '../../support/wrk.js'
 import { formatPercent, ratioOfSums } from '../../support/statistics.js'
 import { json } from '../../process/processes.js'
-import { showProgress } from './rounds.js'
-import { DamageTestCluster } from './cluster.js'
+import { showProgress } from '../../acceptance/damage/rounds.js'
+import { DamageTestCluster } from '../../acceptance/damage/cluster.js'
 
 const SHARE_MIN = 0.95
 /** The scrub period. The first scrub begins one period after bootstrap, and outlasts the measurement. */

@@ -1,9 +1,9 @@
-import type { Client } from '../../client/http/test-client.js'
-import { expect } from '../../harness.js'
-import { each, eventually, json, NodeProcess } from '../../process/processes.js'
-import { pause } from '../../waiting.js'
-import { withCluster } from '../../support/cluster.js'
-import type { Cluster } from '../../support/cluster.js'
+import type { Client } from '../../../client/http/test-client.js'
+import { expect } from '../../../harness.js'
+import { each, eventually, json, NodeProcess } from '../../../process/processes.js'
+import { pause } from '../../../waiting.js'
+import { withCluster } from '../../../support/cluster.js'
+import type { Cluster } from '../../../support/cluster.js'
 
 const PARTITIONS_BEFORE = 2
 const PARTITIONS_AFTER = 8
