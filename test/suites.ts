@@ -42,6 +42,38 @@ const simulate = (clusterSeeds: string, oneDiskCount: number): string =>
 /** Tests of the parts that differ between versions of Node.js: the native module, sockets, libp2p, child processes. */
 const NODE24_TESTS = 'sim/kernel process/cluster-life level/level-disk transport/conformance http/data sockets/tls/'
 
+/** The rows of the fault matrix. They are defined in `acceptance/matrix/rows.ts`, which is slow to load. */
+const MATRIX_ROWS = {
+  soak: 'sets, scripts, queues, watches and pub/sub while nodes are frozen, killed and replaced',
+  restarts: 'one of two nodes restarts again and again, and the other does not grow',
+  store: 'a contended counter, a watch and a lock while nodes are killed',
+  scans: 'scans are complete while the partitions are split',
+  'idle-watches': '10,000 idle watches stay alive',
+  transfers: 'transactions across partitions, and backups, under faults and scaling (needs root, iproute2, nftables)',
+  failover: 'a client with one address outlives that node',
+  embedded: 'applications with `open` that are killed and blocked',
+  bank: 'the example bank through kills and a rolling deploy',
+  crashes: 'all nodes killed together, again and again',
+  damage: 'damaged files heal, or the loss is reported',
+  endurance: 'full load without a failure (needs wrk)',
+  network: 'faults between five nodes in two networks (needs root, iproute2, nftables)',
+  links: 'long and slow links (needs root, iproute2, nftables)',
+  zones: 'six nodes lose a zone under load',
+  bootstrap: 'five nodes that start alike make one cluster, and a lost disk makes no second one',
+  deploys: 'rolling deploys onto empty disks',
+  'embedded-deploys': 'the same for applications with `open`',
+  'scale-ins': 'three nodes grow to seven, and the oldest stop by SIGTERM',
+  'embedded-scale-ins': 'the same for applications with `open`',
+  upgrade: 'a rolling upgrade under load from an earlier commit',
+  scale: 'nodes and partitions double and halve under load, and a node is lost',
+  growth: 'one node grows to twelve under load, with no command but --join',
+  capacity: '32 nodes join and balance, and eight are lost'
+}
+export type MatrixRowName = keyof typeof MATRIX_ROWS
+const MATRIX_SUITES = Object.entries(MATRIX_ROWS).map(
+  ([name, about]) => [name, row('rest', 30, `${acceptance('matrix/main')} ${name}`, about)] as const
+)
+
 export const SUITES: Readonly<Record<string, SuiteRow>> = {
   test: row('ci', 15, 'npm test --silent', 'what "npm test" runs'),
   slow: row(
@@ -81,24 +113,15 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
   'ui-long': row('rest', 15, `${acceptance('ui/main')} --long`, 'the slower tests of the web UI (needs chromium)'),
   'many-seeds': row('rest', 90, simulate('--fresh 1820', 1500), 'thousands of fresh seeds'),
   mutants: row('rest', 240, 'node dist/sim/mutants/main.js --jobs 2', 'planted bugs, which the simulator must find'),
-  soak: row('rest', 105, acceptance('soak/main'), '90 minutes of mixed load with a fault every minute'),
-  upgrade: row('rest', 15, acceptance('upgrade/main'), 'a rolling upgrade under load from an earlier commit'),
-  network: row(
-    'rest',
-    10,
-    acceptance('network/main'),
-    'faults between five nodes in two networks (needs root, iproute2, nftables)'
-  ),
+  ...Object.fromEntries(MATRIX_SUITES),
+  kubo: row('rest', 10, acceptance('kubo/main'), 'Kubo, a libp2p peer in Go, pings a node (needs micromamba)'),
+  'zone-latency': row('rest', 10, acceptance('zone-latency/main'), 'what the distance between zones costs, simulated'),
   peers: row(
     'rest',
     30,
     acceptance('peers/main'),
     'how nodes find each other: names, LANs, NAT (needs root, iproute2, nftables, curl)'
   ),
-  bootstrap: row('rest', 10, acceptance('bootstrap/main'), 'five nodes that start alike, 20 times, and a lost disk'),
-  deploys: row('rest', 60, acceptance('deploys/main'), 'rolling deploys onto empty disks, and scale-ins by SIGTERM'),
-  links: row('rest', 10, acceptance('links/main'), 'long and slow links, and Kubo (needs root, iproute2, micromamba)'),
-  zones: row('rest', 15, acceptance('zones/main'), 'six nodes lose a zone under load, and what distance costs'),
   backup: row('rest', 30, acceptance('backup/main'), 'a million keys backed up under load, and restored'),
   import: row(
     'rest',
@@ -106,34 +129,8 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     acceptance('import/main'),
     'a real Redis and a real etcd arrive equal (needs redis-server, etcd)'
   ),
-  crashes: row('rest', 30, acceptance('crashes/main'), 'all nodes killed together, again and again'),
   memory: row('rest', 30, acceptance('memory/main'), 'nodes under load stay within their memory limits'),
   overload: row('rest', 10, acceptance('overload/main'), 'ten times too much load, and the recovery from it'),
-  scale: row('rest', 45, acceptance('scale/main'), 'nodes and partitions double and halve under a steady load'),
-  growth: row('rest', 30, acceptance('growth/main'), 'one node grows to twelve under load, with no command but --join'),
-  capacity: row('rest', 60, acceptance('growth/capacity-main'), '32 nodes join and balance, and eight are lost'),
-  moves: row('rest', 120, acceptance('scale/moves-main'), 'nodes come and go in a cluster with a gigabyte of data'),
-  endurance: row('rest', 70, acceptance('endurance/main'), 'an hour of full load without growth or stalls (needs wrk)'),
-  damage: row(
-    'rest',
-    45,
-    acceptance('damage/main'),
-    'damaged files on real nodes, and what repairs and scrubs cost (needs iproute2, wrk)'
-  ),
-  store: row('rest', 30, acceptance('store/main'), 'counters, locks, scans and watches while nodes are killed'),
-  transfers: row(
-    'rest',
-    30,
-    acceptance('transfers/main'),
-    'transactions across partitions, and backups, under faults and scaling (needs root, iproute2)'
-  ),
-  embedded: row(
-    'rest',
-    15,
-    acceptance('embedded/main'),
-    'applications with `open` and `connect` that are killed, blocked and frozen'
-  ),
-  bank: row('rest', 20, acceptance('bank/main'), 'the example bank through 20 kills and a rolling deploy'),
   level: row('rest', 30, acceptance('level/main'), 'the test suite of abstract-level on three nodes'),
   runtimes: row('rest', 10, acceptance('runtimes/main'), 'gokeydb/client in Deno, Bun and workerd'),
   hosts: row('rest', 30, acceptance('hosts/main'), 'the packed archive in Next.js, Jest, bundlers, pnpm and Yarn'),
@@ -194,6 +191,12 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     30,
     acceptance('redis/against-redis/main'),
     'a million random commands here and in a real Redis (needs redis-server)'
+  ),
+  matrix: row(
+    'tool',
+    120,
+    `node dist/test/suite.js ${Object.keys(MATRIX_ROWS).join(' ')}`,
+    'all rows of the fault matrix'
   ),
   traces: row('tool', 1, 'node dist/test/core/replication/trace-runner/main.js', 'regenerates the Raft traces'),
   'record-costs': row('tool', 5, 'node dist/test/costs/record.js', 'records what each kind of operation costs now'),

@@ -10,6 +10,9 @@ on:
       packages:
         description: The Debian packages that it needs
         type: string
+      args:
+        description: Its arguments, separated by spaces
+        type: string
 
 permissions:
   contents: read
@@ -25,6 +28,7 @@ jobs:
       options: --init --privileged
     env:
       SUITE: ${{ inputs.name }}
+      ARGS: ${{ inputs.args }}
       PACKAGES: iproute2 nftables redis-tools ${{ inputs.packages }}
     steps:
       - uses: actions/checkout@v5
@@ -34,4 +38,4 @@ jobs:
       - run: apt-get update && echo "$PACKAGES" | xargs apt-get install -y --no-install-recommends
       - uses: mamba-org/setup-micromamba@v2
       - run: npm ci
-      - run: npm run suite -- "$SUITE"
+      - run: echo "$ARGS" | xargs npm run suite -- "$SUITE"

@@ -17,32 +17,49 @@ jobs:
           - name: package-older
           - name: ui-long
             packages: chromium fonts-liberation
+          # The fault matrix. Some rows run longer than by default, since leaks and rare bugs need time or data.
           - name: soak
-          - name: upgrade
+            args: --minutes 90
+          - name: restarts
+            args: --faults 150
+          - name: store
+          - name: scans
+            args: --keys 1000000
+          - name: idle-watches
+          - name: transfers
+          - name: failover
+          - name: embedded
+          - name: bank
+            args: --faults 20
+          - name: crashes
+            args: --faults 200
+          - name: damage
+            args: --faults 120
+          - name: endurance
+            args: --minutes 60
+            packages: wrk
           - name: network
-          - name: peers
-          - name: bootstrap
-          - name: deploys
           - name: links
           - name: zones
+          - name: bootstrap
+          - name: deploys
+          - name: embedded-deploys
+          - name: scale-ins
+          - name: embedded-scale-ins
+          - name: upgrade
+          - name: scale
+            args: --keys 1000000
+          - name: growth
+          - name: capacity
+          # The other suites.
+          - name: kubo
+          - name: zone-latency
+          - name: peers
           - name: backup
           - name: import
             packages: etcd-client etcd-server redis-server
-          - name: crashes
           - name: memory
           - name: overload
-          - name: scale
-          - name: growth
-          - name: capacity
-          - name: moves
-          - name: endurance
-            packages: wrk
-          - name: damage
-            packages: wrk
-          - name: store
-          - name: transfers
-          - name: embedded
-          - name: bank
           - name: level
           - name: runtimes
           - name: hosts
@@ -71,3 +88,4 @@ jobs:
     with:
       name: ${{ matrix.name }}
       packages: ${{ matrix.packages }}
+      args: ${{ matrix.args }}

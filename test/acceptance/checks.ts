@@ -1,3 +1,4 @@
+import { barText } from '../../src/cli/output/text.js'
 import { UsageError } from '../support/options.js'
 
 /** `run` returns a summary of its measurements, or throws if the claim is false. */
@@ -27,6 +28,11 @@ export async function reportCheck(
     console.log(`FAILED  ${claim}: ${stack ?? JSON.stringify(error)}\n${lines.slice(0, 40).join('\n')}`)
     if (describe !== undefined) console.log(describe())
   }
+}
+
+/** Draws a progress bar, if there is a terminal. Without arguments, it clears the line. */
+export function showProgress(share?: number, text = ''): void {
+  if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${share === undefined ? '' : `${barText(share)} ${text}`}`)
 }
 
 /** Prints `N passed, N failed`, by default for the calls of `reportCheck`, and exits. */

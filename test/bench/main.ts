@@ -41,8 +41,12 @@ const TABLES_HELP = [
   '\nSystems:',
   ...Object.entries(SYSTEMS).map(([name, { about }]) => helpLine(name, about)),
   helpLine('COMMIT', 'any commit, which is built first'),
-  helpLine('FILE', 'the dist/src/main.js of a built checkout')
+  helpLine('FILE', 'the dist/src/main.js of a built checkout'),
+  '\n`npm run bench -- targets [NAME...]` measures the speed targets under faults and scaling instead.'
 ].join('\n')
+
+// `targets` has its own command line, and exits.
+if (process.argv[2] === 'targets') await import('./targets/main.js')
 
 const command = new Command('npm run bench --')
   .description('Measures rate, p99 and CPU time per operation, in alternating rounds.')

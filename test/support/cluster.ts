@@ -55,6 +55,8 @@ interface ConfigOptions {
 /** The fields of `/status` that tests wait for. */
 interface Status {
   readonly admitted: boolean
+  readonly ready: boolean
+  readonly coordinator: string | null
   readonly clusterVersion: { readonly current: number; readonly known: number }
   readonly failureTolerance: number
   readonly partitions: { readonly count: number; readonly replicas: number; readonly masters: number }
@@ -68,6 +70,16 @@ export const getStatus = (url: string): Promise<Status> => json(url, '/status') 
 
 export const getPartitions = async (url: string): Promise<Partition[]> =>
   ((await json(url, '/v1/partitions')) as { partitions: Partition[] }).partitions
+
+/** The samples of a node's metrics whose name and labels match, in the exposition format. */
+export async function fetchSamples(url: string, pattern: RegExp): Promise<string[]> {
+  const { status, body } = await sendHttp(url, 'GET', '/metrics')
+  if (status !== 200) throw new Error(`${url}/metrics returns ${status}: ${body}`)
+  return body.split('\n').filter((line) => !line.startsWith('#') && pattern.test(line))
+}
+
+export const sumSamples = (samples: readonly string[]): number =>
+  samples.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0)
 
 export const waitUntilReady = (url: string, limitMs?: number, everyMs?: number): Promise<void> =>
   retryUntilOk(`${url} is ready`, () => sendHttp(url, 'GET', '/readyz'), limitMs, everyMs)

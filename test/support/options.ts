@@ -10,7 +10,11 @@ type TypedOption<Value> = readonly [option: Option, fallback: Value]
 export const option = {
   flag: (name: string): TypedOption<boolean> => [new Option(name), false],
   text: (name: string): TypedOption<string | undefined> => [new Option(`${name} <TEXT>`), undefined],
-  number: (name: string, fallback: number, range: Range = {}): TypedOption<number> => [
+  number: <Fallback extends number | undefined>(
+    name: string,
+    fallback: Fallback,
+    range: Range = {}
+  ): TypedOption<number | Fallback> => [
     new Option(`${name} <N>`).argParser((text) => checkNumber(name, text, range)),
     fallback
   ],

@@ -4,6 +4,10 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from '../../harness.js'
 import { endWithTests, eventually, standaloneFlags, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { option, parseOptions } from '../../support/options.js'
+import { runChecks } from '../checks.js'
+import { cacheOf } from '../fetched.js'
+import { run } from '../../support/programs.js'
 
 const PINGS = 3
 
@@ -12,8 +16,7 @@ const PINGS = 3
  * stream multiplexer.
  * @param program the path of `ipfs`
  */
-export async function pingByKubo(program: string): Promise<string> {
-  if (!existsSync(program)) throw new Error(`there is no ${program}`)
+async function pingByKubo(program: string): Promise<string> {
   const env = { IPFS_PATH: join(temporaryDirectory(), 'ipfs'), IPFS_TELEMETRY: 'off' }
   const ipfs = async (...args: string[]): Promise<string> => (await promisify(execFile)(program, args, { env })).stdout
   await ipfs('init', '--profile', 'test') // loopback, and no bootstrap peers
@@ -35,3 +38,19 @@ export async function pingByKubo(program: string): Promise<string> {
     await node.kill()
   }
 }
+
+async function installKubo(): Promise<string> {
+  const program = join(cacheOf('kubo'), 'bin/ipfs')
+  if (!existsSync(program))
+    await run('micromamba', ['create', '-y', '-q', '-p', cacheOf('kubo'), '-c', 'conda-forge', 'kubo'])
+  return program
+}
+
+await runChecks(
+  'npm run suite -- kubo [--kubo FILE]    FILE is the program ipfs; otherwise micromamba fetches it',
+  () => {
+    const { kubo } = parseOptions({ kubo: option.text('--kubo') })
+    const ping = async (): Promise<string> => pingByKubo(kubo ?? (await installKubo()))
+    return { checks: { kubo: ['Kubo pings a node three times', ping] }, names: [] }
+  }
+)

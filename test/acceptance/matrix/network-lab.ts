@@ -1,13 +1,13 @@
+import { connect, createServer } from 'node:net'
+import type { Socket } from 'node:net'
 import { ip, NetworkNamespace, run } from '../../process/namespaces.js'
 
-/** The numbers of the machines. */
-export const MACHINES: readonly number[] = [1, 2, 3, 4, 5]
-/** The machine behind a router that translates addresses (NAT). */
+/** The machine behind a router that translates addresses (NAT). Machines are numbered from 1. */
 export const TRANSLATED = 5
-/** The two networks. Each machine is connected to both. */
 export const NETWORKS = ['red', 'blue'] as const
 export type Network = (typeof NETWORKS)[number]
 
+export const HTTP_PORT = 8080
 export const PEER_PORT = 9080
 const INNER_ADDRESS = '192.168.5.2'
 
@@ -17,6 +17,12 @@ const INNER_ADDRESS = '192.168.5.2'
  */
 export const switchPortOf = (machine: number, network: Network): string => `${network}${machine}`
 export const addressOf = (machine: number, network: Network): string => `10.77.${network === 'red' ? 1 : 2}.${machine}`
+/**
+ * The address at which the test reaches a machine, over a link that has no faults. It is link-local, so libp2p does not
+ * announce it.
+ */
+export const controlAddressOf = (machine: number): string => `169.254.${machine}.2`
+const gatewayOf = (machine: number): string => `169.254.${machine}.1`
 
 /**
  * nftables rules for the router of the machine behind NAT.
@@ -30,39 +36,47 @@ table ip router {
 }`
 
 /**
- * Five simulated machines in two networks, made of Linux network namespaces. This process runs in the namespace of both
+ * Simulated machines in one or two networks, made of Linux network namespaces. This process runs in the namespace of the
  * switches, through which every packet between two machines passes. Firewall rules there break connections without
  * notice to the machines. `repair` removes all faults.
  */
 export class NetworkLab {
+  readonly networks: readonly Network[]
   /** The namespace in which each machine's programs run. */
   readonly #inner = new Map<number, NetworkNamespace>()
   /**
-   * For each machine, the Linux network namespace that is directly connected to both of the lab's networks: the
+   * For each machine, the Linux network namespace that is directly connected to the lab's networks: the
    * machine's own, or its router's if it is behind NAT.
    */
   readonly #outer = new Map<number, NetworkNamespace>()
   readonly #repairs: Array<() => void> = []
   #zone = 1
 
-  static async make(): Promise<NetworkLab> {
-    const lab = new NetworkLab()
-    for (const network of NETWORKS) {
+  private constructor(networkCount: number) {
+    this.networks = NETWORKS.slice(0, networkCount)
+  }
+
+  static async make(machineCount: number, networkCount: number): Promise<NetworkLab> {
+    const lab = new NetworkLab(networkCount)
+    for (const network of lab.networks) {
       ip('link', 'add', switchOf(network), 'type', 'bridge')
       ip('link', 'set', switchOf(network), 'up')
     }
-    for (const machine of MACHINES) await lab.#add(machine)
+    for (let machine = 1; machine <= machineCount; machine++) await lab.#add(machine)
     return lab
   }
 
   async #add(machine: number): Promise<void> {
     const outer = await NetworkNamespace.make()
     this.#outer.set(machine, outer)
-    for (const network of NETWORKS) {
+    for (const network of this.networks) {
       outer.wire(switchPortOf(machine, network), network, `${addressOf(machine, network)}/24`)
       ip('link', 'set', switchPortOf(machine, network), 'master', switchOf(network))
     }
-    this.#inner.set(machine, machine === TRANSLATED ? await this.#translate(outer) : outer)
+    const inner = machine === TRANSLATED ? await this.#translate(outer) : outer
+    this.#inner.set(machine, inner)
+    inner.wire(`control${machine}`, 'control', `${controlAddressOf(machine)}/24`)
+    ip('address', 'add', `${gatewayOf(machine)}/24`, 'dev', `control${machine}`)
   }
 
   /**
@@ -125,19 +139,36 @@ ${rules.join('\n')}
   }
 
   /**
-   * Limits the rate of packets from and to a machine. Packets beyond the rate wait in a queue for up to a second, or
-   * are dropped.
+   * Limits the rate of packets from a machine and, if `isBothWays`, to it. Packets beyond the rate wait in a queue for
+   * up to `queueMs`, or are dropped.
    */
-  slowDown(machine: number, kilobitsPerSecond: number): void {
-    const limit = ['root', 'tbf', 'rate', `${kilobitsPerSecond}kbit`, 'burst', '3000', 'latency', '1000ms']
-    for (const network of NETWORKS) {
+  slowDown(machine: number, { kilobitsPerSecond = 512, queueMs = 1000, isBothWays = true } = {}): void {
+    const limit = ['root', 'tbf', 'rate', `${kilobitsPerSecond}kbit`, 'burst', '3000', 'latency', `${queueMs}ms`]
+    for (const network of this.networks) {
       const plug = switchPortOf(machine, network)
-      run('tc', ['qdisc', 'add', 'dev', plug, ...limit])
+      if (isBothWays) run('tc', ['qdisc', 'add', 'dev', plug, ...limit])
       of(this.#outer, machine).run('tc', ['qdisc', 'add', 'dev', network, ...limit])
       this.#repairs.push(() => {
-        run('tc', ['qdisc', 'del', 'dev', plug, 'root'])
+        if (isBothWays) run('tc', ['qdisc', 'del', 'dev', plug, 'root'])
         of(this.#outer, machine).run('tc', ['qdisc', 'del', 'dev', network, 'root'])
       })
+    }
+  }
+
+  /**
+   * Adds latency to all later connections in the first network, without needing the kernel's netem. This process takes
+   * over the machines' addresses, and proxies each connection with a delay. It neither drops nor limits anything.
+   */
+  addLatency(roundTripMs: number): void {
+    for (const [machine, namespace] of this.#inner) {
+      for (const other of this.#inner.keys())
+        if (other !== machine) namespace.ip('route', 'add', addressOf(other, 'red'), 'via', gatewayOf(machine))
+      ip('address', 'add', `${addressOf(machine, 'red')}/32`, 'dev', 'lo')
+      createServer({ noDelay: true }, (near) => {
+        const far = connect({ host: controlAddressOf(machine), port: PEER_PORT, noDelay: true })
+        delay(near, far, roundTripMs / 2)
+        delay(far, near, roundTripMs / 2)
+      }).listen(PEER_PORT, addressOf(machine, 'red'))
     }
   }
 
@@ -162,7 +193,7 @@ ${rules.join('\n')}
     of(this.#outer, TRANSLATED).run('nft', ['-f', '-'], translation(this.#zone))
   }
 
-  /** Removes all faults, the last one first. */
+  /** Removes all faults but latency, the last one first. */
   repair(): void {
     for (let undo = this.#repairs.pop(); undo !== undefined; undo = this.#repairs.pop()) undo()
   }
@@ -172,10 +203,16 @@ ${rules.join('\n')}
   }
 }
 
+function delay(from: Socket, to: Socket, delayMs: number): void {
+  from.on('data', (bytes) => setTimeout(() => to.write(bytes), delayMs))
+  from.on('close', () => setTimeout(() => to.destroy(), delayMs))
+  from.on('error', () => {})
+}
+
 const switchOf = (network: Network): string => `switch-${network}`
 
 /** The item for a machine, which must exist. */
-export function of<Item>(items: ReadonlyMap<number, Item>, machine: number): Item {
+function of<Item>(items: ReadonlyMap<number, Item>, machine: number): Item {
   const item = items.get(machine)
   if (item === undefined) throw new Error(`there is no machine ${machine}`)
   return item

@@ -1,6 +1,8 @@
 import { strict as assert } from 'node:assert'
 import { runScenario } from '../../../sim/run/index.js'
 import { readScenario } from '../../../sim/scenario/index.js'
+import { option, parseOptions } from '../../support/options.js'
+import { runChecks } from '../checks.js'
 
 const ROUNDS = 5
 const KINDS = ['set', 'get', 'local'] as const
@@ -49,9 +51,14 @@ async function measure(roundTripMs: number, hasLeases: boolean): Promise<string>
  * Measures request latencies for each round-trip time, on three simulated nodes in three zones with the default
  * timeouts. The master must not change.
  */
-export async function measureZoneLatency(roundTripsMs: readonly number[]): Promise<string> {
+async function measureZoneLatency(roundTripsMs: readonly number[]): Promise<string> {
   const lines: string[] = []
   for (const roundTripMs of roundTripsMs)
     for (const hasLeases of [false, true]) lines.push(await measure(roundTripMs, hasLeases))
   return `in ms\n${lines.join('\n')}`
 }
+
+await runChecks('npm run suite -- zone-latency [--round-trips 2,20,150,600]    in ms', () => {
+  const { roundTripsMs } = parseOptions({ roundTripsMs: option.numbers('--round-trips', [2, 20, 150, 600]) })
+  return { checks: { latency: ['the cost of distance', () => measureZoneLatency(roundTripsMs)] }, names: [] }
+})

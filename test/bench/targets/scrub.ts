@@ -6,12 +6,16 @@
  */
 import type { ChildProcess } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { prepareWrk } from '../../support/wrk.js'
-import { formatPercent, ratioOfSums } from '../../support/statistics.js'
+import type { RunOptions } from '../../acceptance/matrix/options.js'
+import { ROWS } from '../../acceptance/matrix/rows.js'
+import { MatrixRun } from '../../acceptance/matrix/run.js'
+import type { Testbed } from '../../acceptance/matrix/testbed.js'
+import { countRepairs } from '../../acceptance/matrix/workloads/mixed-keys.js'
 import { json } from '../../process/processes.js'
-import { showProgress } from '../../acceptance/damage/rounds.js'
-import { DamageTestCluster } from '../../acceptance/damage/cluster.js'
+import { formatPercent, ratioOfSums } from '../../support/statistics.js'
+import { prepareWrk } from '../../support/wrk.js'
 
+const PAIR_COUNT = 8
 const SHARE_MIN = 0.95
 /** The scrub period. The first scrub begins one period after bootstrap, and outlasts the measurement. */
 const PERIOD_MS = 15_000
@@ -24,12 +28,12 @@ type Sample = [sets: number, ms: number]
 class LoadedCluster {
   /** Resolves when the load has ended. */
   readonly ended: Promise<void>
-  readonly #cluster: DamageTestCluster
+  readonly #cluster: Testbed
   #generator: ChildProcess | undefined
 
-  constructor(cluster: DamageTestCluster, seconds: number) {
+  constructor(cluster: Testbed, seconds: number) {
     this.#cluster = cluster
-    const base = cluster.members[0].url
+    const base = cluster.nodes[0]!.url
     const set = { base, method: 'POST', path: '/set', body: 'key={key}&value={value}' } as const
     const onStart = (generator: ChildProcess): void => void (this.#generator = generator)
     this.ended = prepareWrk(set)({ connections: 64, seconds, onStart }).then(({ failures }) => {
@@ -38,19 +42,17 @@ class LoadedCluster {
   }
 
   async setCount(): Promise<number> {
-    const status = (await json(this.#cluster.members[0].url, '/status')) as {
-      routes: Record<string, { '2xx': number }>
-    }
+    const status = (await json(this.#cluster.nodes[0]!.url, '/status')) as { routes: Record<string, { '2xx': number }> }
     return status.routes['/set']?.['2xx'] ?? 0
   }
 
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
     this.#generator?.kill(signal)
-    for (const { process } of this.#cluster.members) process.signal(signal)
+    for (const { process } of this.#cluster.nodes) process.signal(signal)
   }
 }
 
-async function measure(scrubbing: DamageTestCluster, plain: DamageTestCluster): Promise<Sample[]> {
+async function measure(scrubbing: Testbed, plain: Testbed): Promise<Sample[]> {
   const loads = [scrubbing, plain].map((cluster) => new LoadedCluster(cluster, (PERIOD_MS + MEASURED_MS) / 1000 + 3))
   const counts = (): Promise<number[]> => Promise.all(loads.map((load) => load.setCount()))
   await sleep(PERIOD_MS)
@@ -66,7 +68,7 @@ async function measure(scrubbing: DamageTestCluster, plain: DamageTestCluster): 
   }
   for (const load of loads) load.signal('SIGCONT')
   const after = await counts()
-  const readBytes = async (): Promise<number> => (await scrubbing.members[0].counts()).scrubbedBytes
+  const readBytes = async (): Promise<number> => (await countRepairs(scrubbing.nodes[0]!)).scrubbedBytes
   const endBytes = await readBytes()
   await Promise.all(loads.map(({ ended }) => ended))
   if ((await readBytes()) === endBytes) throw new Error('the scrub was not at work until the end')
@@ -77,20 +79,20 @@ async function measure(scrubbing: DamageTestCluster, plain: DamageTestCluster): 
  * Compares the set rates with and without a scrub. Even clusters of the same build differ in speed, so each pair of
  * clusters counts as one sample.
  */
-export async function measureSetsDuringScrub(pairCount: number): Promise<string> {
-  const tuning = (periodMs: number): object => ({ scrub_interval_ms: periodMs })
+export async function measureSetsDuringScrub(options: RunOptions): Promise<string> {
+  const pairCount = options.faults ?? PAIR_COUNT
+  const withCluster = (periodMs: number, use: (bed: Testbed) => Promise<Sample[]>): Promise<Sample[]> => {
+    const environment = { GOKEYDB_TUNING_SCRUB_INTERVAL_MS: String(periodMs) }
+    const topology = { ...ROWS.damage.topology, partitions: 1, environment }
+    return MatrixRun.with(topology, options, (run) => run.startNodes().then(() => use(run.bed)))
+  }
   const [busy, idle]: [Sample[], Sample[]] = [[], []]
   for (let pair = 0; pair < pairCount; pair++) {
-    showProgress(pair / pairCount, 'sets beside the scrub')
-    const [one, other] = await DamageTestCluster.with(
-      1,
-      (plain) => DamageTestCluster.with(1, (scrubbing) => measure(scrubbing, plain), tuning(PERIOD_MS)),
-      tuning(0)
-    )
+    const [one, other] = await withCluster(0, (plain) => withCluster(PERIOD_MS, (bed) => measure(bed, plain)))
     busy.push(one!)
     idle.push(other!)
+    console.log(`pair ${pair + 1} of ${pairCount}`)
   }
-  showProgress()
   const rates = (samples: readonly Sample[]): string =>
     samples.map(([sets, ms]) => Math.round((1000 * sets) / ms)).join(', ')
   const share = ratioOfSums(busy, idle)

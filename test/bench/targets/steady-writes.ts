@@ -1,68 +1,22 @@
-/** Tests `connect` against three standalone node processes. */
 import { subscribe } from 'node:diagnostics_channel'
 import type { Socket } from 'node:net'
 import { createProgressBar } from '../../../sim/cli/progress-bar.js'
 import { connect } from '../../../src/index.js'
+import type { RunOptions } from '../../acceptance/matrix/options.js'
 import { expect } from '../../harness.js'
-import { eventually } from '../../process/processes.js'
+import { fetchSamples, sumSamples, withCluster } from '../../support/cluster.js'
 import { pause } from '../../waiting.js'
-import { withCluster } from '../../support/cluster.js'
-import { IncrementWorkload, expectExactlyOnce, expectNoFailure, slowestMsOf } from '../../acceptance/embedded/increment-workload.js'
-import type { CallEvent } from '../../acceptance/embedded/increment-workload.js'
-import { fetchMetricSum } from '../../acceptance/embedded/metrics.js'
 
 const WRITES_PER_SECOND = 2000
 const SOAK_KEY_COUNT = 100_000
 /** The limit on pending writes: five seconds' worth. If more are pending, the cluster does not keep up. */
 const PENDING_COUNT_MAX = 5 * WRITES_PER_SECOND
 
-/**
- * Increments counters while a node is killed, and then frozen. Each fault hits a new client, which was given only that
- * node's address.
- */
-export const countThroughOneAddress = (): Promise<string> =>
-  withCluster(4, async (cluster) => {
-    const notes: CallEvent[] = []
-    const progress = (): Promise<void> => {
-      const count = notes.length + 2000
-      return eventually('the client counts', () => notes.length >= count)
-    }
-    const through = async (fault: () => unknown, repair: () => unknown): Promise<number> => {
-      const first = notes.length
-      const db = await connect(cluster.urls[0]!)
-      const counting = new IncrementWorkload(db, (note) => notes.push(note))
-      try {
-        await progress()
-        await fault()
-        await progress()
-      } finally {
-        // Stop before the fault is repaired, so that every pending call has to fail over to another node.
-        await counting.stop()
-        await db.close()
-      }
-      await repair()
-      return slowestMsOf(notes.slice(first))
-    }
-    const signal = (name: NodeJS.Signals) => () => process.kill(cluster.pids[0]!, name)
-    const killMs = await through(
-      () => cluster.kill(0),
-      () => cluster.revive(0)
-    )
-    const stopMs = await through(signal('SIGSTOP'), signal('SIGCONT'))
-    expectNoFailure(notes)
-    // Read through the node that was stopped with SIGSTOP. It has resumed, and now processes the stale requests that
-    // were buffered in its sockets.
-    const db = await connect(cluster.urls[0]!)
-    const figures = await expectExactlyOnce(db, notes)
-    await db.close()
-    return `the slowest call took ${killMs} ms with SIGKILL and ${stopMs} ms with SIGSTOP; ${figures}`
-  })
-
 /** Writes at a fixed rate for `minutes`, in an open loop: each write is made on schedule, however many are pending. */
-export const writeSteadily = (minutes: number): Promise<string> =>
+export const writeSteadily = ({ minutes = 15 }: RunOptions): Promise<string> =>
   withCluster(4, async (cluster) => {
     const ofNodes = (pattern: RegExp): Promise<number[]> =>
-      Promise.all(cluster.urls.map((url) => fetchMetricSum(url, pattern)))
+      Promise.all(cluster.urls.map((url) => fetchSamples(url, pattern).then(sumSamples)))
     const rejections = (): Promise<number[]> =>
       ofNodes(/^gokeydb_(http_requests_total\{.*status="4xx"|requests_total\{.*outcome="overloaded")/)
     const memory = async (): Promise<string> =>

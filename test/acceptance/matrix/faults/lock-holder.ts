@@ -1,9 +1,12 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Client } from '../../../client/http/test-client.js'
 import { expect } from '../../../harness.js'
 import { eventually, MAIN, NodeProcess, temporaryDirectory } from '../../../process/processes.js'
-import { urlFlags, withCluster } from '../../../support/cluster.js'
+import { urlFlags } from '../../../support/cluster.js'
+import type { Fault } from '../run.js'
 
+const TTL_SECONDS = 3
 const GOKEYDB = `"${process.execPath}" "${MAIN}"`
 /**
  * A shell command that writes once, waits for the file `go`, and writes again. It times out after two minutes, so that
@@ -18,8 +21,9 @@ const FIRST = `${GOKEYDB} set {job}:result first --fenced && echo $GOKEYDB_LOCK_
  * writes. The first one's command then tries to write, and must be rejected. When the first holder wakes, it must stop
  * its command and leave the second one's lock alone.
  */
-export function fenceFrozenHolder(ttlSeconds: number): Promise<string> {
-  return withCluster(4, async (cluster) => {
+export const freezeLockHolder: Fault = {
+  name: 'a lock holder is frozen past its time',
+  async inject({ bed }) {
     const directory = temporaryDirectory()
     const at = (name: string): string => join(directory, name)
     const numberIn = async (name: string): Promise<number> => {
@@ -28,12 +32,12 @@ export function fenceFrozenHolder(ttlSeconds: number): Promise<string> {
     }
     const hold = (firstNode: number, ttl: number, script: string): NodeProcess =>
       new NodeProcess(
-        ['lock', '{job}:lock', `--ttl=${ttl}`, ...urlFlags(cluster.urlsFrom(firstNode)), '--', 'sh', '-c', script],
+        ['lock', '{job}:lock', `--ttl=${ttl}`, ...urlFlags(bed.urlsFrom(firstNode)), '--', 'sh', '-c', script],
         {},
         directory
       )
-    const client = cluster.client()
-    const first = hold(0, ttlSeconds, FIRST)
+    const client = new Client({ urls: bed.urls, timeoutMs: 120_000 })
+    const first = hold(0, TTL_SECONDS, FIRST)
     const firstToken = await numberIn('token')
     first.signal('SIGSTOP')
     const frozenMs = performance.now()
@@ -54,6 +58,6 @@ export function fenceFrozenHolder(ttlSeconds: number): Promise<string> {
     second.signal('SIGTERM')
     expect.is((await second.exited).code, 128 + 15, second.err)
     expect.is(await client.get(0, '{job}:lock'), undefined, 'the lock is released')
-    return `with a ttl of ${ttlSeconds} s, the next holder had written ${(takenMs / 1000).toFixed(1)} s after the freeze; tokens ${firstToken} and ${secondToken}`
-  })
+    return `with a ttl of ${TTL_SECONDS} s, the next holder had written ${(takenMs / 1000).toFixed(1)} s after the freeze; tokens ${firstToken} and ${secondToken}`
+  }
 }

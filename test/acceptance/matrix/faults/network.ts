@@ -1,27 +1,47 @@
-import type { NetworkTestCluster } from '../../network/cluster.js'
+/** Faults between five machines in two networks. */
+import { pause } from '../../../waiting.js'
 import { NETWORKS, switchPortOf, TRANSLATED } from '../network-lab.js'
 import type { NetworkLab } from '../network-lab.js'
-import { pause } from '../../../waiting.js'
+import type { Fault } from '../run.js'
+import { busiestMaster, coordinator } from './targets.js'
 
-/**
- * The network and the cluster that a fault acts on, and which machines hold the leading roles when the fault begins.
- */
-export interface FaultContext {
+/** The minimum duration of a fault. It is longer than the failure detector and an election need. */
+const FAULT_MS = 7000
+
+interface Scene {
   readonly lab: NetworkLab
-  readonly cluster: NetworkTestCluster
   /** The machine whose node is the master of the most partitions. */
   readonly master: number
-  /** The machine whose node is the coordinator, which decides where replicas should be. */
   readonly coordinator: number
+  /** Kills a machine's node, and starts it again. */
+  readonly restart: (machine: number) => Promise<void>
 }
 
-export interface Fault {
-  readonly name: string
-  /** @returns the machines that the fault isolates from most others; writes sent to their nodes are allowed to fail */
-  begin(scene: FaultContext): readonly number[] | Promise<readonly number[]>
-}
+/** @returns the machines that the fault isolates from most others, if any. Requests to their nodes may fail */
+type Begin = (scene: Scene) => readonly number[] | void | Promise<readonly number[]>
 
-const NOBODY: readonly number[] = []
+/** A fault that lasts until the workloads have made progress at all nodes that it does not isolate. */
+const networkFault = ([name, begin]: readonly [string, Begin]): Fault => ({
+  name,
+  async inject(run) {
+    const { bed } = run
+    const [[master], [leader]] = [await busiestMaster.select(run), await coordinator.select(run)]
+    const restart = async (machine: number): Promise<void> => {
+      await bed.nodes[machine - 1]!.kill()
+      bed.launch(bed.nodes[machine - 1]!)
+    }
+    const held = pause(FAULT_MS)
+    const isolated = await begin({ lab: bed.lab, master: master!.number, coordinator: leader!.number, restart })
+    bed.disturb(bed.nodes.filter(({ number }) => isolated?.includes(number)))
+    const waitUntilServing = (): Promise<unknown> =>
+      Promise.all(bed.nodes.filter((node) => !bed.disturbed.has(node)).map((node) => bed.waitUntilServing(node)))
+    await Promise.all([held, waitUntilServing()])
+    await run.progress()
+    bed.lab.repair()
+    bed.disturbed.clear()
+    await waitUntilServing()
+  }
+})
 
 const plugs = (machines: readonly number[]): string =>
   `{ ${machines.flatMap((machine) => NETWORKS.map((network) => `"${switchPortOf(machine, network)}"`)).join(', ')} }`
@@ -47,18 +67,9 @@ const forgetful = (...matches: readonly string[]): string[] =>
     `${match} meta l4proto tcp drop`
   ])
 
-function isolate(lab: NetworkLab, ...machines: readonly number[]): readonly number[] {
+export function isolate(lab: NetworkLab, ...machines: readonly number[]): readonly number[] {
   lab.filter(...silenced(...machines))
   return machines
-}
-
-/**
- * Adds firewall rules, and returns the machines that they isolate, which is always an empty list. So use it only for
- * rules that still let each machine reach most others.
- */
-function filter(lab: NetworkLab, rules: readonly string[]): readonly number[] {
-  lab.filter(...rules)
-  return NOBODY
 }
 
 const oneWay = (machine: number, next: number): string => `${from(machine)} ${to(next)}`
@@ -71,131 +82,67 @@ const other = (machine: number): number => (machine % (TRANSLATED - 1)) + 1
 const FLAPS = 3
 const FLAP_MS = 1000
 
-export const FAULTS: readonly Fault[] = [
+const FAULTS: Readonly<Record<string, Begin>> = {
   // Faults that isolate some machines.
-  {
-    name: "a node's cables are pulled",
-    begin: ({ lab, master }) => {
-      for (const network of NETWORKS) lab.pull(other(master), network)
-      return [other(master)]
-    }
+  "a node's cables are pulled"({ lab, master }) {
+    for (const network of NETWORKS) lab.pull(other(master), network)
+    return [other(master)]
   },
-  { name: 'the master is isolated without notice', begin: ({ lab, master }) => isolate(lab, master) },
-  { name: 'the coordinator is isolated without notice', begin: ({ lab, coordinator }) => isolate(lab, coordinator) },
-  {
-    name: 'two nodes are isolated, one of them the master',
-    begin: ({ lab, master }) => isolate(lab, master, other(master))
+  'the master is isolated without notice': ({ lab, master }) => isolate(lab, master),
+  'the coordinator is isolated without notice': (scene) => isolate(scene.lab, scene.coordinator),
+  'two nodes are isolated, one of them the master': ({ lab, master }) => isolate(lab, master, other(master)),
+  'two nodes are cut off together, one of them the master'({ lab, master }) {
+    const pair = [master, other(master)]
+    lab.filter(`${from(...pair)} ${to(...pair)} accept`, ...silenced(...pair))
+    return pair
   },
-  {
-    name: 'two nodes are cut off together, one of them the master',
-    begin: ({ lab, master }) => {
-      const pair = [master, other(master)]
-      lab.filter(`${from(...pair)} ${to(...pair)} accept`, ...silenced(...pair))
-      return pair
-    }
+  'all packets from the master are lost'({ lab, master }) {
+    lab.filter(...lost(from(master)))
+    return [master]
   },
-  {
-    name: 'all packets from the master are lost',
-    begin: ({ lab, master }) => {
-      lab.filter(...lost(from(master)))
-      return [master]
-    }
+  'all packets to the master are lost'({ lab, master }) {
+    lab.filter(...lost(to(master)))
+    return [master]
   },
-  {
-    name: 'all packets to the master are lost',
-    begin: ({ lab, master }) => {
-      lab.filter(...lost(to(master)))
-      return [master]
-    }
-  },
-  {
-    name: 'a node is restarted while it is isolated',
-    begin: async ({ lab, cluster, master }) => {
-      isolate(lab, master)
-      await cluster.restart(master)
-      return [master]
-    }
+  async 'a node is restarted while it is isolated'({ lab, master, restart }) {
+    isolate(lab, master)
+    await restart(master)
+    return [master]
   },
 
   // The faults from here on are partial: every machine still reaches most others.
-  {
-    name: "one network's switch is off",
-    begin: ({ lab }) => {
-      lab.switchOff('red')
-      return NOBODY
+  "one network's switch is off": ({ lab }) => lab.switchOff('red'),
+  "the master's cable to one network is pulled": ({ lab, master }) => lab.pull(master, 'blue'),
+  'the master and a slave do not reach each other': ({ lab, master }) =>
+    lab.filter(...lost(...bothWays(master, other(master)))),
+  'all packets from the master to one slave are lost': ({ lab, master }) =>
+    lab.filter(...lost(oneWay(master, other(master)))),
+  'a firewall forgets the connections of a pair': ({ lab, master }) =>
+    lab.filter(...forgetful(...bothWays(master, other(master)))),
+  'a firewall forgets the connections of the master': ({ lab, master }) =>
+    lab.filter(...forgetful(from(master), to(master))),
+  'a firewall forgets all connections': ({ lab }) => lab.filter(...forgetful('')),
+  'the router of a node behind NAT restarts': ({ lab }) => lab.restartRouter(),
+  'the master gets other addresses'({ lab, master }) {
+    for (const network of NETWORKS) lab.readdress(master, network)
+  },
+  'the master is behind a slow line': ({ lab, master }) => lab.slowDown(master),
+  "a tenth of the master's packets are lost": ({ lab, master }) =>
+    lab.filter(...[from(master), to(master)].map((match) => `${match} numgen random mod 10 == 0 drop`)),
+  async 'the master is cut off every other second'({ lab, master }) {
+    for (let flap = 0; flap < FLAPS; flap++) {
+      isolate(lab, master)
+      await pause(FLAP_MS)
+      lab.repair()
+      await pause(FLAP_MS)
     }
+    return [master]
   },
-  {
-    name: "the master's cable to one network is pulled",
-    begin: ({ lab, master }) => {
-      lab.pull(master, 'blue')
-      return NOBODY
-    }
-  },
-  {
-    name: 'the master and a slave do not reach each other',
-    begin: ({ lab, master }) => filter(lab, lost(...bothWays(master, other(master))))
-  },
-  {
-    name: 'all packets from the master to one slave are lost',
-    begin: ({ lab, master }) => filter(lab, lost(oneWay(master, other(master))))
-  },
-  {
-    name: 'a firewall forgets the connections of a pair',
-    begin: ({ lab, master }) => filter(lab, forgetful(...bothWays(master, other(master))))
-  },
-  {
-    name: 'a firewall forgets the connections of the master',
-    begin: ({ lab, master }) => filter(lab, forgetful(from(master), to(master)))
-  },
-  { name: 'a firewall forgets all connections', begin: ({ lab }) => filter(lab, forgetful('')) },
-  {
-    name: 'the router of a node behind NAT restarts',
-    begin: ({ lab }) => {
-      lab.restartRouter()
-      return NOBODY
-    }
-  },
-  {
-    name: 'the master gets other addresses',
-    begin: ({ lab, master }) => {
-      for (const network of NETWORKS) lab.readdress(master, network)
-      return NOBODY
-    }
-  },
-  {
-    name: 'the master is behind a slow line',
-    begin: ({ lab, master }) => {
-      lab.slowDown(master, 512)
-      return NOBODY
-    }
-  },
-  {
-    name: "a tenth of the master's packets are lost",
-    begin: ({ lab, master }) =>
-      filter(
-        lab,
-        [from(master), to(master)].map((match) => `${match} numgen random mod 10 == 0 drop`)
-      )
-  },
-  {
-    name: 'the master is cut off every other second',
-    begin: async ({ lab, master }) => {
-      for (let flap = 0; flap < FLAPS; flap++) {
-        isolate(lab, master)
-        await pause(FLAP_MS)
-        lab.repair()
-        await pause(FLAP_MS)
-      }
-      return [master]
-    }
-  },
-  {
-    name: 'the master is restarted while another node is isolated',
-    begin: async ({ lab, cluster, master }) => {
-      const cut = isolate(lab, other(master))
-      await cluster.restart(master)
-      return cut
-    }
+  async 'the master is restarted while another node is isolated'({ lab, master, restart }) {
+    const isolated = isolate(lab, other(master))
+    await restart(master)
+    return isolated
   }
-]
+}
+
+export const NETWORK_FAULTS = Object.entries(FAULTS).map(networkFault)

@@ -1,16 +1,20 @@
+import assert from 'node:assert/strict'
 import { randomBytes, randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Prng } from '../../../../src/base/index.js'
+import { Prng } from '../../../../src/base/index.js'
 import { LARGE_VALUE_BYTES } from '../../../../src/core/disk-format/index.js'
 import { sendHttp, each, eventually, StopWaitingError } from '../../../process/processes.js'
 import type { HttpResponse } from '../../../process/processes.js'
-import type { RestartableNode } from '../../damage/cluster.js'
+import { fetchSamples, sumSamples } from '../../../support/cluster.js'
+import type { Clients, Workload } from '../run.js'
+import type { TestNode } from '../testbed.js'
+import { findMismatch, type Expected } from './checkers.js'
 
 const KEY_COUNT = 160
 const COUNTER_COUNT = 8
 /**
- * The maximum size of a large value. A quarter of the values are large, 3 MB in total, so that the writes of a few test
- * rounds fill a segment file.
+ * The maximum size of a large value. A quarter of the values are large, 3 MB in total, so that the writes of a few
+ * faults fill a segment file.
  */
 const LARGE_BYTES_MAX = 160_000
 /**
@@ -27,7 +31,7 @@ export const randomText = (bytes: number): string => randomBytes(bytes).toString
 
 /** Sends a request to the nodes in turn until one responds with success or a non-retryable error. */
 export async function requestWithRetry(
-  through: readonly RestartableNode[],
+  through: readonly TestNode[],
   method: string,
   path: string,
   body?: string,
@@ -44,17 +48,36 @@ export async function requestWithRetry(
   return response!
 }
 
+/** What a node has found and repaired since its process started. `corrected` counts bits in LevelDB's tables. */
+export async function countRepairs({
+  url,
+  process
+}: TestNode): Promise<Record<'found' | 'repaired' | 'corrected' | 'snapshotsReceived' | 'scrubbedBytes', number>> {
+  const samples = await fetchSamples(url, /^gokeydb_/)
+  const sum = (series: string): number => {
+    const lines = samples.filter((line) => line.startsWith(`gokeydb_${series}`))
+    assert.ok(lines.length > 0, `/metrics has no ${series}`)
+    return sumSamples(lines)
+  }
+  return {
+    found: sum('damage_found_total'),
+    repaired: sum('damage_repaired_total'),
+    corrected: process.err.split('had a wrong bit, which is corrected').length - 1,
+    snapshotsReceived: sum('snapshots_total{outcome="received"'),
+    scrubbedBytes: sum('scrub_read_bytes_total')
+  }
+}
+
 /**
  * Writes keys and tracks their expected values. Each write is retried until it is acknowledged, so no outcome stays
- * unknown.
+ * unknown. It writes only when a fault calls it, because damage is aimed at the current values.
  */
-export class KeyWorkload {
-  readonly #members: readonly RestartableNode[]
+export class MixedKeys implements Clients {
+  readonly #members: readonly TestNode[]
   readonly #random: Prng
-  /** The expected state of each key. `value` is undefined if the key was deleted. */
-  readonly #expected = new Map<string, { readonly value: string | undefined; readonly expires: boolean }>()
+  readonly expected = new Map<string, Expected>()
 
-  constructor(members: readonly RestartableNode[], random: Prng) {
+  constructor(members: readonly TestNode[], random: Prng) {
     this.#members = members
     this.#random = random
   }
@@ -63,14 +86,14 @@ export class KeyWorkload {
     for (let at = 0; at < COLD.count; at++) {
       const value = randomText(COLD.bytes)
       await requestWithRetry(this.#members, 'PUT', `/v1/kv/cold-${at}`, value)
-      this.#expected.set(`cold-${at}`, { value, expires: false })
+      this.expected.set(`cold-${at}`, { value, expires: false })
     }
     await each([...Array(KEY_COUNT).keys()], 8, (at) => this.set(`key-${at}`))
   }
 
   /** The keys with large values, and those values. */
   get large(): Array<readonly [key: string, value: string]> {
-    return [...this.#expected].flatMap(([key, { value = '' }]) =>
+    return [...this.expected].flatMap(([key, { value = '' }]) =>
       value.length >= LARGE_VALUE_BYTES ? [[key, value] as const] : []
     )
   }
@@ -82,32 +105,36 @@ export class KeyWorkload {
     )
     const expires = random.chance(1, 4)
     await requestWithRetry(this.#shuffled(), 'PUT', `/v1/kv/${key}${expires ? `?ttl=${TTL}` : ''}`, value)
-    this.#expected.set(key, { value, expires })
+    this.expected.set(key, { value, expires })
   }
 
   async delete(key: string): Promise<void> {
     await requestWithRetry(this.#shuffled(), 'DELETE', `/v1/kv/${key}`)
-    this.#expected.set(key, { value: undefined, expires: false })
+    this.expected.set(key, { value: undefined, expires: false })
+  }
+
+  async write(count: number): Promise<void> {
+    for (let at = 0; at < count; at++) await this.#writeOne()
   }
 
   /**
    * Performs one random write, unless its key is in `spared`. The writes include increments and expiry changes, because
    * those make every replica read the key's old record.
    */
-  async write(spared: readonly string[] = []): Promise<void> {
+  async #writeOne(spared: readonly string[] = []): Promise<void> {
     const key = `key-${this.#random.below(KEY_COUNT)}`
-    const value = this.#expected.get(key)?.value
+    const value = this.expected.get(key)?.value
     const kind = this.#random.below(10)
     if (spared.includes(key)) return
     if (kind === 0) return this.delete(key)
     if (kind === 1) return this.#operate({ op: 'set', key: `brief-${key}`, value: 'v', ttl: 1 }) // exercises the expiry reaper
     if (kind === 2) {
       await this.#operate({ op: 'expire', key, ttl: TTL })
-      this.#expected.set(key, { value, expires: value !== undefined })
+      this.expected.set(key, { value, expires: value !== undefined })
     } else if (kind === 3) {
       const counter = `counter-${this.#random.below(COUNTER_COUNT)}`
       await this.#operate({ op: 'add', key: counter })
-      this.#expected.set(counter, { value: `${Number(this.#expected.get(counter)?.value ?? 0) + 1}`, expires: false })
+      this.expected.set(counter, { value: `${Number(this.expected.get(counter)?.value ?? 0) + 1}`, expires: false })
     } else await this.set(key)
   }
 
@@ -115,7 +142,7 @@ export class KeyWorkload {
   async during<Result>(work: () => Promise<Result>, spared: readonly string[] = []): Promise<Result> {
     let isOver = false
     const write = async (): Promise<void> => {
-      while (!isOver) await Promise.all([this.write(spared), sleep(WRITE_EVERY_MS)])
+      while (!isOver) await Promise.all([this.#writeOne(spared), sleep(WRITE_EVERY_MS)])
     }
     const [result, writes] = await Promise.allSettled([work().finally(() => (isOver = true)), write()])
     if (result.status === 'rejected') throw result.reason
@@ -124,10 +151,10 @@ export class KeyWorkload {
   }
 
   /** @throws if a key read through this node differs from its last acknowledged write */
-  async verify(through: RestartableNode, except: readonly string[] = []): Promise<void> {
-    const keys = [...this.#expected.keys()].filter((key) => !except.includes(key))
+  async verify(through: TestNode, except: readonly string[] = []): Promise<void> {
+    const keys = [...this.expected.keys()].filter((key) => !except.includes(key))
     await each(keys, 8, async (key) => {
-      const error = this.validateResponse(key, await requestWithRetry([through], 'GET', `/v1/kv/${key}`))
+      const error = findMismatch(key, this.expected.get(key), await requestWithRetry([through], 'GET', `/v1/kv/${key}`))
       if (error !== undefined) throw new Error(`through ${through.name}, ${error}`)
     })
   }
@@ -135,29 +162,31 @@ export class KeyWorkload {
   /**
    * Like `verify`, but reads the node's local replica, which may lag briefly. The reads must not hit any corruption.
    */
-  async verifyReplica(member: RestartableNode): Promise<void> {
-    const before = await member.counts()
-    await each([...this.#expected.keys()], 8, (key) =>
+  async verifyReplica(member: TestNode): Promise<void> {
+    const before = await countRepairs(member)
+    await each([...this.expected.keys()], 8, (key) =>
       eventually(
         `the replica of ${member.name} is right`,
         async () => {
-          const error = this.validateResponse(key, await sendHttp(member.url, 'GET', `/v1/kv/${key}?consistency=local`))
+          const error = findMismatch(
+            key,
+            this.expected.get(key),
+            await sendHttp(member.url, 'GET', `/v1/kv/${key}?consistency=local`)
+          )
           if (error !== undefined) throw new Error(error)
           return true
         },
         10_000
       )
     )
-    const after = await member.counts()
+    const after = await countRepairs(member)
     if (after.found > before.found || after.snapshotsReceived > before.snapshotsReceived)
       throw new Error(`"Healthy" was not true: reads have found damage on ${member.name}`)
   }
 
-  validateResponse(key: string, { status, body, headers }: HttpResponse): string | undefined {
-    const { value, expires = false } = this.#expected.get(key) ?? {}
-    if (value === undefined ? status !== 404 : status !== 200 || body !== value)
-      return `${key} is ${status} ${body.slice(0, 200)}, but should be ${value?.slice(0, 20) ?? 'missing'}`
-    return 'x-expires-at' in headers === expires ? undefined : `${key} should ${expires ? '' : 'not '}expire`
+  async finish(): Promise<string> {
+    for (const member of this.#members) await this.verifyReplica(member)
+    return `all replicas have ${this.expected.size} right keys`
   }
 
   async #operate(operation: object): Promise<void> {
@@ -165,7 +194,17 @@ export class KeyWorkload {
     await requestWithRetry(this.#shuffled(), 'POST', '/v1/batch', body, { 'idempotency-key': randomUUID() })
   }
 
-  #shuffled(): RestartableNode[] {
+  #shuffled(): TestNode[] {
     return this.#random.shuffle([...this.#members])
   }
+}
+
+export const mixedKeys: Workload = async ({ bed, options }) => {
+  const keys = new MixedKeys(bed.nodes, new Prng(`${options.seed} keys`))
+  await keys.fill()
+  // Restart the nodes, so that there is a table to damage: LevelDB writes its first one when it is reopened.
+  await Promise.all(bed.nodes.map((node) => node.terminate()))
+  await bed.start(...bed.nodes)
+  await bed.waitUntilHealthy()
+  return keys
 }

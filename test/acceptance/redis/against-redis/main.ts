@@ -11,7 +11,7 @@
 import type { Words } from '../../../../protocols/kv/index.js'
 import { isSameReply, RandomCommandGenerator, formatCommand } from '../../../server/redis/random-commands.js'
 import { RespClient } from '../../../server/redis/resp-client.js'
-import { showProgress } from '../../damage/rounds.js'
+import { showProgress } from '../../checks.js'
 import { startRedis } from '../../import/servers.js'
 import { Cluster } from '../../../support/cluster.js'
 import { requireProgram } from '../../../support/programs.js'

@@ -1,0 +1,60 @@
+import { spawnSync } from 'node:child_process'
+import { randomInt } from 'node:crypto'
+import { insideNamespace, ip } from '../../process/namespaces.js'
+import { option, parseOptions } from '../../support/options.js'
+import { exitWithoutNamespaces } from '../checks.js'
+
+/** The last change of formats. After a release, make this its tag. */
+const FROM_DEFAULT = 'ef4b023c3'
+
+export const OPTIONS_USAGE = `  --minutes N    repeats the list of faults for so long; with 0, it runs once
+  --faults N     injects exactly so many faults
+  --only TEXT    only the faults with this text in their names
+  --keys N       the number of keys, for workloads that fill the store
+  --seed N       repeats the random choices of damage
+  --logs DIR     keeps the end of each node's log
+  --plot FILE    where soak plots memory, descriptors and disk space (soak.svg)
+  --from COMMIT  the commit, or the executable, from which upgrade starts (${FROM_DEFAULT})`
+
+export interface RunOptions {
+  readonly words: readonly string[]
+  readonly minutes: number | undefined
+  readonly faults: number | undefined
+  readonly keys: number | undefined
+  readonly only: string
+  readonly seed: number
+  readonly logs: string | undefined
+  readonly plot: string
+  readonly from: string
+}
+
+/** @throws {UsageError} */
+export function parseRunOptions(args = process.argv.slice(2)): RunOptions {
+  const {
+    only = '',
+    plot = 'soak.svg',
+    from = FROM_DEFAULT,
+    ...others
+  } = parseOptions(
+    {
+      minutes: option.number('--minutes', undefined, { min: 0, fractions: true }),
+      faults: option.number('--faults', undefined),
+      keys: option.number('--keys', undefined),
+      only: option.text('--only'),
+      seed: option.number('--seed', randomInt(1, 1_000_000)),
+      logs: option.text('--logs'),
+      plot: option.text('--plot'),
+      from: option.text('--from')
+    },
+    { allowWords: true, args }
+  )
+  return { only, plot, from, ...others }
+}
+
+/** Restarts this program in a new network namespace, which a `NetworkLab` needs. Skips the run if that is impossible. */
+export function enterNamespace(file: string): void {
+  const missing = ['nft', 'tc'].map((program) => spawnSync(program, ['-V']).error?.message).find(Boolean)
+  const cannot = process.getuid?.() === 0 ? (missing ?? insideNamespace(file)?.cannot) : 'only root may'
+  if (cannot !== undefined) exitWithoutNamespaces(cannot)
+  ip('link', 'set', 'lo', 'up')
+}
