@@ -6,7 +6,7 @@ import type { MemoryBudgets, NodeApi } from '../ports/index.js'
 import { oncePerMs } from '../runtime/index.js'
 import { Authenticator, ClientLimiter } from '../server/access/index.js'
 import type { AuthenticatorOptions } from '../server/access/index.js'
-import { createHttpServer, httpOptionsDefault, createMiddleware } from '../server/http/index.js'
+import { HttpServer, httpOptionsDefault, createMiddleware } from '../server/http/index.js'
 import type { HttpOptions } from '../server/http/index.js'
 import type { AdapterStats } from '../server/metrics/index.js'
 import { RedisServer, redisOptionsDefault } from '../server/redis/index.js'
@@ -113,7 +113,7 @@ export async function openClientPorts(
     log,
     gate
   )
-  const http = createHttpServer(
+  const http = new HttpServer(
     api,
     {
       ...buildHttpOptions(settings, connectionsMax, budgets),

@@ -267,17 +267,13 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
   }
 
   /**
-   * Sets what happens if the client disconnects before it has its response.
-   * @param cancel called if the connection closes; it should stop the work for the request
+   * Abandons the request if the connection closes before the client has its response.
    * @param shorten called if the client has only closed its sending side and may still read; it should make the
    * response come sooner
    */
-  whenDisconnected(cancel: () => void, shorten: () => void): void {
+  abandonOnDisconnect(shorten = (): void => {}): void {
     const { onClose, onEnd, socket } = this.connection
-    const disconnect = (): void => {
-      this.abandon()
-      cancel()
-    }
+    const disconnect = (): void => this.abandon()
     if (this.#settled) return
     if (socket.destroyed) return disconnect()
     onClose.add(disconnect)

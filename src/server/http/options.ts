@@ -126,16 +126,9 @@ export const httpOptionsDefault: HttpOptions = {
 }
 
 /** Asserts that the options fit together. The caller has checked the configuration, so a violation is a bug. */
-export function assertHttpOptions({
-  timeMs: _clock,
-  peer: _peer,
-  tls: _tls,
-  adapterStats: _surroundings,
-  newInvite: _newInvite,
-  lab: _lab,
-  ...options
-}: HttpOptions): void {
+export function assertHttpOptions(options: HttpOptions): void {
   for (const [name, value] of Object.entries(options)) {
+    if (typeof value !== 'number') continue
     assert(Number.isSafeInteger(value) && value > 0, `http option ${name} must be a positive integer, got ${value}`)
   }
   assert(

@@ -67,13 +67,18 @@ export class HttpServer {
   /** How many connections were closed because there were too many. */
   #closedCount = 0
 
+  /**
+   * @param middleware for every request, in this order
+   * @param other a second protocol on the same port. Its connections have to be closed before `stop` resolves
+   * @param gate authenticates clients
+   */
   constructor(
     api: NodeApi,
     options: HttpOptions,
     log: Logger,
-    middleware: readonly Middleware[],
-    other: OtherProtocol | undefined,
-    gate: Authenticator
+    middleware: readonly Middleware[] = [new CorsGuard([], [])],
+    other?: OtherProtocol,
+    gate = new Authenticator(api, log, { limits: new ClientLimiter({ connectionsMax: options.connectionsMax }) })
   ) {
     assertHttpOptions(options)
     const counts = new RequestCounter(paths)
@@ -287,21 +292,4 @@ export class HttpServer {
       closedSinceStart: this.#closedCount
     })
   }
-}
-
-/**
- * An HTTP server for one node; it does not listen yet.
- * @param middleware for every request, in this order
- * @param other a second protocol on the same port. Its connections have to be closed before `stop` resolves
- * @param gate authenticates clients
- */
-export function createHttpServer(
-  api: NodeApi,
-  options: HttpOptions,
-  log: Logger,
-  middleware: readonly Middleware[] = [new CorsGuard([], [])],
-  other?: OtherProtocol,
-  gate = new Authenticator(api, log, { limits: new ClientLimiter({ connectionsMax: options.connectionsMax }) })
-): HttpServer {
-  return new HttpServer(api, options, log, middleware, other, gate)
 }

@@ -6,7 +6,7 @@ import { Authenticator, ClientLimiter, newSecret } from '../../../src/server/acc
 import type { ClientQuota, AuthenticatorOptions } from '../../../src/server/access/index.js'
 import { silentLogger } from '../../../src/base/index.js'
 import type { Logger } from '../../../src/base/index.js'
-import { createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
+import { HttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
 import type { HttpOptions } from '../../../src/server/http/index.js'
 import type { Middleware } from '../../../src/server/http/middleware/hooks.js'
 import { RedisServer, redisOptionsDefault } from '../../../src/server/redis/index.js'
@@ -65,7 +65,7 @@ export async function withAuth(
     limits: new ClientLimiter({ quota, requestsMax })
   })
   const redis = new RedisServer(node, { ...redisOptionsDefault, ...options.redis }, options.log ?? silentLogger, gate)
-  const http = createHttpServer(
+  const http = new HttpServer(
     node.api,
     { ...httpOptionsDefault, ...options.http },
     options.log ?? silentLogger,

@@ -1,5 +1,5 @@
 import { describeKvError, silentLogger } from '../../../src/base/index.js'
-import { CorsGuard, createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
+import { CorsGuard, HttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
 import { expect, suite } from '../../harness.js'
 import { FakeNode } from './fake-node.js'
 import { RawHttpClient, errorOf } from './fixture.js'
@@ -16,7 +16,7 @@ async function withPages(
   origins: readonly string[],
   body: (send: Send, client: RawHttpClient) => Promise<void>
 ): Promise<void> {
-  const server = createHttpServer(new FakeNode(), httpOptionsDefault, silentLogger, [
+  const server = new HttpServer(new FakeNode(), httpOptionsDefault, silentLogger, [
     new CorsGuard(origins, ['db.internal'])
   ])
   const { port } = await server.listen('127.0.0.1', 0)
@@ -135,7 +135,7 @@ suite('web pages', ({ test }) => {
 
   test('that are allowed can read a stream', async () => {
     const node = new FakeNode()
-    const server = createHttpServer(node, httpOptionsDefault, silentLogger, [new CorsGuard([SHOP], [])])
+    const server = new HttpServer(node, httpOptionsDefault, silentLogger, [new CorsGuard([SHOP], [])])
     const { port } = await server.listen('127.0.0.1', 0)
     const pending = fetch(`http://127.0.0.1:${port}/v1/watch`, { headers: { origin: SHOP } })
     await node.scripted.watch({ kind: 'mark', position: '1' })

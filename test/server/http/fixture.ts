@@ -1,11 +1,6 @@
 import { type Socket, connect } from 'node:net'
 import type { LogFields, Logger } from '../../../src/base/index.js'
-import {
-  type HttpOptions,
-  type HttpServer,
-  createHttpServer,
-  httpOptionsDefault
-} from '../../../src/server/http/index.js'
+import { type HttpOptions, HttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
 import { FakeNode } from './fake-node.js'
 
 export interface LogLine {
@@ -32,7 +27,7 @@ export async function startFixture(options: Partial<HttpOptions> = {}): Promise<
       log.push({ level, message, fields })
     }
   const logger: Logger = { debug: line('debug'), info: line('info'), warn: line('warn'), error: line('error') }
-  const server = createHttpServer(node, { ...httpOptionsDefault, ...options }, logger)
+  const server = new HttpServer(node, { ...httpOptionsDefault, ...options }, logger)
   const { port } = await server.listen('127.0.0.1', 0)
   return { node, server, port, url: `http://127.0.0.1:${port}`, log }
 }

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'
 import { AssertionError, silentLogger } from '../../../src/base/index.js'
-import { createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
+import { HttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
 import { ListenError } from '../../../src/net/sockets/index.js'
 import { expect, skipped, suite } from '../../harness.js'
 import { skipWithout } from '../../platform.js'
@@ -27,7 +27,7 @@ const get = (key: string): string => `GET /get?key=${key} HTTP/1.1\r\nHost: x\r\
 const livez = 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n'
 
 async function listenError(host: string, port: number): Promise<ListenError> {
-  const server = createHttpServer(new FakeNode(), httpOptionsDefault, silentLogger)
+  const server = new HttpServer(new FakeNode(), httpOptionsDefault, silentLogger)
   try {
     await server.listen(host, port)
   } catch (error) {
@@ -41,7 +41,7 @@ async function listenError(host: string, port: number): Promise<ListenError> {
 
 suite('listening', ({ test }) => {
   test('with port 0 the server uses a free port, and reports it in the address', async () => {
-    const server = createHttpServer(new FakeNode(), httpOptionsDefault, silentLogger)
+    const server = new HttpServer(new FakeNode(), httpOptionsDefault, silentLogger)
     const address = await server.listen('127.0.0.1', 0)
     expect.is(address.host, '127.0.0.1')
     expect.ok(address.port > 0)
@@ -63,7 +63,7 @@ suite('listening', ({ test }) => {
 
   test('options that contradict each other are rejected', () => {
     const create = (options: object) => () =>
-      createHttpServer(new FakeNode(), { ...httpOptionsDefault, ...options }, silentLogger)
+      new HttpServer(new FakeNode(), { ...httpOptionsDefault, ...options }, silentLogger)
     const rejected = (error: Error): boolean => error instanceof AssertionError
     expect.throws(create({ headersTimeoutMs: 40_000 }), rejected)
     expect.throws(create({ checkIntervalMs: 20_000 }), rejected)
@@ -235,7 +235,7 @@ suite('connections', ({ test }) => {
 
 suite('stopping', ({ test }) => {
   test('a server that never listened can be stopped, and a second stop has no further effect', async () => {
-    const server = createHttpServer(new FakeNode(), httpOptionsDefault, silentLogger)
+    const server = new HttpServer(new FakeNode(), httpOptionsDefault, silentLogger)
     const stopped = server.stop(1000)
     expect.is(server.stop(1000), stopped)
     await stopped

@@ -1,6 +1,6 @@
 import { RateLimitedLogger } from '../../../src/server/access/index.js'
 import type { KvErrorDetail } from '../../../src/base/index.js'
-import { CorsGuard, createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
+import { CorsGuard, HttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
 import { AccessLog } from '../../../src/server/http/middleware/access-log.js'
 import type { CompletedRequest, ArrivingRequest, Middleware } from '../../../src/server/http/middleware/hooks.js'
 import { expect, suite } from '../../harness.js'
@@ -44,7 +44,7 @@ async function withMiddleware(body: (parts: Parts) => Promise<void>): Promise<vo
     lines.push(`${message} ${JSON.stringify(fields)}`)
   }
   const log = { debug: say, info: say, warn: say, error: say }
-  const server = createHttpServer(node, { ...httpOptionsDefault, lingerMs: 50 }, log, [
+  const server = new HttpServer(node, { ...httpOptionsDefault, lingerMs: 50 }, log, [
     new CorsGuard([], []),
     planted,
     new AccessLog(log, new RateLimitedLogger(log))

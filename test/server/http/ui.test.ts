@@ -1,6 +1,6 @@
 import { gunzipSync } from 'node:zlib'
 import { silentLogger } from '../../../src/base/index.js'
-import { CorsGuard, createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
+import { CorsGuard, HttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
 import { expect, suite } from '../../harness.js'
 import { FakeNode } from './fake-node.js'
 import { type RawResponse, RawHttpClient } from './fixture.js'
@@ -10,7 +10,7 @@ const LINK = { ...BROWSER, 'Sec-Fetch-Site': 'cross-site', 'Sec-Fetch-Mode': 'na
 
 suite('the files of the web UI', ({ before, after, test }) => {
   const node = new FakeNode()
-  const server = createHttpServer(node, httpOptionsDefault, silentLogger, [new CorsGuard([], [])])
+  const server = new HttpServer(node, httpOptionsDefault, silentLogger, [new CorsGuard([], [])])
   let port = 0
   before(async () => {
     ;({ port } = await server.listen('127.0.0.1', 0))

@@ -12,7 +12,7 @@
  *     })
  */
 import { silentLogger } from '../../../src/base/index.js'
-import { createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
+import { HttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
 import { RedisServer, redisOptionsDefault } from '../../../src/server/redis/index.js'
 import type { RedisOptions } from '../../../src/server/redis/index.js'
 import { expect } from '../../harness.js'
@@ -60,7 +60,7 @@ export async function startRedis(options: Partial<RedisOptions> = {}, given?: In
   }
   const logger = { ...silentLogger, warn: note, error: note }
   const redis = new RedisServer(node, { ...redisOptionsDefault, ...options }, logger)
-  const http = createHttpServer(node.api, httpOptionsDefault, logger, undefined, redis)
+  const http = new HttpServer(node.api, httpOptionsDefault, logger, undefined, redis)
   const { port } = await http.listen('127.0.0.1', 0)
   const ownPort = await redis.listen('127.0.0.1', 0)
   const clients: RespClient[] = []

@@ -2,7 +2,7 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { silentLogger } from '../../../src/base/index.js'
-import { createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
+import { HttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
 import { RedisServer, redisOptionsDefault } from '../../../src/server/redis/index.js'
 import { CommandReader } from '../../../src/server/redis/resp/command-reader.js'
 import { expect, suite } from '../../harness.js'
@@ -81,7 +81,7 @@ suite('Redis clients while others hold the budget for commands', ({ test }) => {
   test('a client on the Redis port makes idle HTTP clients give way', () =>
     withRedis({}, async ({ connect, node }) => {
       const redis = new RedisServer(node, redisOptionsDefault, silentLogger)
-      const http = createHttpServer(
+      const http = new HttpServer(
         node.api,
         { ...httpOptionsDefault, connectionsMax: 1 },
         silentLogger,

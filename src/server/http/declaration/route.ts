@@ -41,6 +41,8 @@ interface Declaration<Given extends Fields> {
   readonly fields?: Given
   /** Request headers, only for the OpenAPI document. The handler reads them itself. */
   readonly headers?: Fields
+  /** The request body, only for the OpenAPI document. */
+  readonly body?: { readonly description?: string; readonly content: Fields }
   /**
    * The route's responses by HTTP status. A bare schema means a JSON response that is described by the route's
    * `summary`. Any route may also respond with an error that is not listed.
@@ -57,7 +59,6 @@ export type Serve = (exchange: Exchange) => void
  * written by hand and parse their own requests, so their `fields` and `body` only appear in the OpenAPI document.
  */
 export interface Route extends Declaration<Fields> {
-  readonly body?: { readonly description?: string; readonly content: Fields }
   readonly serve: Serve
 }
 

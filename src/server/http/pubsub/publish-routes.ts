@@ -27,59 +27,38 @@ const resultsSchema = s.namedObject('PublishedBatch', {
 })
 
 export const publishRoutes: Route[] = [
-  {
-    ...route({
-      id: 'publish',
-      endpoint: 'POST /v1/publish',
-      need: 'write',
-      summary: 'Send a message to the subscribers of a channel',
-      description: 'Each gets it at most once. It is not stored.',
-      fields: {
-        channel: s.described(topicName, `1 to ${TOPIC_NAME_BYTES_MAX} bytes, percent-encoded.`, 'news'),
-        timeout
-      },
-      responses: { 200: publishedSchema },
-      handle(exchange, { channel, timeout: timeoutMs }) {
-        const error = validateEncoding(exchange.header('content-encoding'))
-        if (error !== undefined) return exchange.fail(error.detail)
-        exchange.withBody(PAYLOAD_BYTES_MAX, (payload) => {
-          publishAll(exchange, [{ kind: 'channel', channel, payload }], timeoutMs, ([response]) => {
-            if (response?.kind === 'failed') exchange.fail(response.detail)
-            else exchange.succeedJson(JSON.stringify({ receivers: response?.receiverCount }))
-          })
-        })
-      }
-    }),
+  route({
+    id: 'publish',
+    endpoint: 'POST /v1/publish',
+    need: 'write',
+    summary: 'Send a message to the subscribers of a channel',
+    description: 'Each gets it at most once. It is not stored.',
+    fields: {
+      channel: s.described(topicName, `1 to ${TOPIC_NAME_BYTES_MAX} bytes, percent-encoded.`, 'news'),
+      timeout
+    },
     body: {
       description: 'The message, byte for byte, whatever its `Content-Type`.',
       content: { 'application/octet-stream': s.binary(undefined, 'hello') }
-    }
-  },
-  {
-    ...route({
-      id: 'publishBatch',
-      endpoint: 'POST /v1/publish/batch',
-      need: 'write',
-      summary: 'Send several messages, in their order',
-      fields: { timeout },
-      responses: {
-        200: jsonResponse('All were sent.', resultsSchema),
-        207: jsonResponse('Some have an error in place of their result.', resultsSchema)
-      },
-      handle(exchange, { timeout: timeoutMs }) {
-        withBatchBody(exchange, parseMessages, (publications) => {
-          publishAll(exchange, publications, timeoutMs, (responses) => {
-            const results = responses.map((each) =>
-              each.kind === 'failed' ? { error: errorObject(each.detail) } : { receivers: each.receiverCount }
-            )
-            const status = responses.some(({ kind }) => kind === 'failed') ? 207 : 200
-            const body = Buffer.from(JSON.stringify({ results }))
-            if (exchange.hasResponseBudget(body.length)) exchange.succeed(body, jsonHeaders, [], status)
-            else exchange.fail({ code: 'write_unknown', reason: 'this node has no capacity for the results' })
-          })
+    },
+    responses: { 200: publishedSchema },
+    handle(exchange, { channel, timeout: timeoutMs }) {
+      const error = validateEncoding(exchange.header('content-encoding'))
+      if (error !== undefined) return exchange.fail(error.detail)
+      exchange.withBody(PAYLOAD_BYTES_MAX, (payload) => {
+        publishAll(exchange, [{ kind: 'channel', channel, payload }], timeoutMs, ([response]) => {
+          if (response?.kind === 'failed') exchange.fail(response.detail)
+          else exchange.succeedJson(JSON.stringify({ receivers: response?.receiverCount }))
         })
-      }
-    }),
+      })
+    }
+  }),
+  route({
+    id: 'publishBatch',
+    endpoint: 'POST /v1/publish/batch',
+    need: 'write',
+    summary: 'Send several messages, in their order',
+    fields: { timeout },
     body: {
       content: {
         'application/json': s.object(
@@ -88,8 +67,25 @@ export const publishRoutes: Route[] = [
           { messages: [{ channel: 'news', value: 'hello' }] }
         )
       }
+    },
+    responses: {
+      200: jsonResponse('All were sent.', resultsSchema),
+      207: jsonResponse('Some have an error in place of their result.', resultsSchema)
+    },
+    handle(exchange, { timeout: timeoutMs }) {
+      withBatchBody(exchange, parseMessages, (publications) => {
+        publishAll(exchange, publications, timeoutMs, (responses) => {
+          const results = responses.map((each) =>
+            each.kind === 'failed' ? { error: errorObject(each.detail) } : { receivers: each.receiverCount }
+          )
+          const status = responses.some(({ kind }) => kind === 'failed') ? 207 : 200
+          const body = Buffer.from(JSON.stringify({ results }))
+          if (exchange.hasResponseBudget(body.length)) exchange.succeed(body, jsonHeaders, [], status)
+          else exchange.fail({ code: 'write_unknown', reason: 'this node has no capacity for the results' })
+        })
+      })
     }
-  }
+  })
 ]
 
 /**

@@ -28,12 +28,9 @@ export function admitEventStream(exchange: Exchange): boolean {
     exchange.fail({ code: 'stopping' })
   })
   // A half-close by the client also ends the event stream, because it cannot be told apart from an orderly disconnect.
-  exchange.whenDisconnected(
-    () => {},
-    () => {
-      exchange.request.socket.destroy()
-    }
-  )
+  exchange.abandonOnDisconnect(() => {
+    exchange.request.socket.destroy()
+  })
   return isAdmitted
 }
 

@@ -106,13 +106,10 @@ function awaitChanges(exchange: Exchange, after: number, timeoutMs: number): voi
   exchange.whenSettled(() => {
     cancel()
   })
-  exchange.whenDisconnected(
-    () => {},
-    () => {
-      cancel()
-      cancel = watch(Math.min(timeoutMs, HALF_CLOSED_MS_MAX))
-    }
-  )
+  exchange.abandonOnDisconnect(() => {
+    cancel()
+    cancel = watch(Math.min(timeoutMs, HALF_CLOSED_MS_MAX))
+  })
 }
 
 function serveFullMap(exchange: Exchange): void {

@@ -125,10 +125,7 @@ export const overviewRoutes = [
 
 function respondOnce(exchange: Exchange, textOf: (snapshot: OverviewSnapshot) => string): void {
   const dueMs = performance.now() + SETTLE_MS_MAX
-  exchange.whenDisconnected(
-    () => {},
-    () => {}
-  )
+  exchange.abandonOnDisconnect()
   exchange.whenSettled(
     exchange.shared.overviews.subscribe((snapshot, isSettled) => {
       if (snapshot !== undefined && !isSettled && !exchange.shared.stopping && performance.now() < dueMs) return

@@ -49,51 +49,49 @@ const resultSchema = s.named(
 )
 
 export const blocksRoutes: Route[] = [
-  {
-    ...route({
-      id: 'writeBlocks',
-      endpoint: 'POST /v1/blocks',
-      need: 'write',
-      summary: 'Write blocks of sorted keys, each at most once',
-      description:
-        'Each block succeeds or fails alone. They are applied in no particular order. An empty body only queries the time.',
-      fields: {
-        timeout,
-        session: s.described(
-          v.pipe(v.string(), v.regex(SESSION_PATTERN, '16 to 64 characters of A-Z, a-z, 0-9, _ and -')),
-          'A random name that the client has chosen for its slots.',
-          'Zk3vQ1x8TnW5bYp0aLcE7g'
-        )
-      },
-      responses: {
-        200: jsonResponse(
-          'A result for each block, in their order.',
-          s.object({
-            timeMs: s.integer('The time of the cluster as Unix time in ms, from which to count deadlines.'),
-            blocks: s.array(resultSchema)
-          })
-        )
-      },
-      handle(exchange, { session, timeout: timeoutMs }) {
-        exchange.withBody(Math.min(BLOCKS_BODY_BYTES_MAX, exchange.shared.bodies.max), (body) => {
-          let blocks: SentBlock[]
-          try {
-            blocks = decodeSentBlocks(body)
-          } catch (error) {
-            if (!(error instanceof DecodeError)) throw error
-            return exchange.fail(badRequest('body', error.message).detail)
-          }
-          exchange.runInOrder(MANY_KEYS, () => {
-            writeAll(exchange, Buffer.from(session, 'latin1'), blocks, timeoutMs)
-          })
-        })
-      }
-    }),
+  route({
+    id: 'writeBlocks',
+    endpoint: 'POST /v1/blocks',
+    need: 'write',
+    summary: 'Write blocks of sorted keys, each at most once',
+    description:
+      'Each block succeeds or fails alone. They are applied in no particular order. An empty body only queries the time.',
+    fields: {
+      timeout,
+      session: s.described(
+        v.pipe(v.string(), v.regex(SESSION_PATTERN, '16 to 64 characters of A-Z, a-z, 0-9, _ and -')),
+        'A random name that the client has chosen for its slots.',
+        'Zk3vQ1x8TnW5bYp0aLcE7g'
+      )
+    },
     body: {
       description: 'Blocks, as docs/reference/http.md describes them.',
       content: { [BINARY]: s.binary(undefined, '') }
+    },
+    responses: {
+      200: jsonResponse(
+        'A result for each block, in their order.',
+        s.object({
+          timeMs: s.integer('The time of the cluster as Unix time in ms, from which to count deadlines.'),
+          blocks: s.array(resultSchema)
+        })
+      )
+    },
+    handle(exchange, { session, timeout: timeoutMs }) {
+      exchange.withBody(Math.min(BLOCKS_BODY_BYTES_MAX, exchange.shared.bodies.max), (body) => {
+        let blocks: SentBlock[]
+        try {
+          blocks = decodeSentBlocks(body)
+        } catch (error) {
+          if (!(error instanceof DecodeError)) throw error
+          return exchange.fail(badRequest('body', error.message).detail)
+        }
+        exchange.runInOrder(MANY_KEYS, () => {
+          writeAll(exchange, Buffer.from(session, 'latin1'), blocks, timeoutMs)
+        })
+      })
     }
-  }
+  })
 ]
 
 /**

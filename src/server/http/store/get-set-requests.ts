@@ -50,11 +50,7 @@ export function parseSetQuery(query: Buffer, timeoutMsDefault: number): SetQuery
 
 /** Parses the body of `/set`. */
 export function parseSet(body: Buffer, format: Exclude<BodyFormat, 'multipart'>): SetRequest | RequestError {
-  return format === 'form' ? parseFormSet(body) : parseJsonSet(body)
-}
-
-function parseFormSet(body: Buffer): SetRequest | RequestError {
-  return checkSet(parseForm(body, setFields))
+  return format === 'form' ? checkSet(parseForm(body, setFields)) : parseJsonSet(body)
 }
 
 /** Checks the fields of a request to `/set`, which must be in the order of `setFields`. */

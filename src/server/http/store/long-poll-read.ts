@@ -77,12 +77,9 @@ export class LongPollRead {
       clearTimeout(this.#expiryTimer)
       this.#watch?.cancel()
     })
-    exchange.whenDisconnected(
-      () => {},
-      () => {
-        this.#after(HALF_CLOSED_MS_MAX, this.#finish)
-      }
-    )
+    exchange.abandonOnDisconnect(() => {
+      this.#after(HALF_CLOSED_MS_MAX, this.#finish)
+    })
     this.#read(this.#wait.options)
   }
 

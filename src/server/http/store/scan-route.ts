@@ -208,10 +208,7 @@ class ScanStream implements StreamOwner {
   start(): void {
     // The stop callback is empty, so that a stopping server lets the scan continue until the end of its grace period.
     if (!this.#exchange.shared.longLived.enter(this.#exchange, () => {})) return
-    this.#exchange.whenDisconnected(
-      () => {},
-      () => {}
-    )
+    this.#exchange.abandonOnDisconnect()
     this.onDrain()
   }
 

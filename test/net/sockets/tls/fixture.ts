@@ -15,8 +15,8 @@ import { checkCredentials } from '../../../../src/net/certificates/index.js'
 import type { Credentials, TlsFiles } from '../../../../src/net/certificates/index.js'
 import { makeCertificate } from '../../../../src/net/certificates/x509.js'
 import type { CertificateOptions, KeyPair } from '../../../../src/net/certificates/x509.js'
-import { createHttpServer, httpOptionsDefault } from '../../../../src/server/http/index.js'
-import type { HttpOptions, HttpServer } from '../../../../src/server/http/index.js'
+import { HttpServer, httpOptionsDefault } from '../../../../src/server/http/index.js'
+import type { HttpOptions } from '../../../../src/server/http/index.js'
 import { RedisServer, redisOptionsDefault } from '../../../../src/server/redis/index.js'
 import type { RedisOptions } from '../../../../src/server/redis/index.js'
 import { TlsGate, tlsGateOptionsDefault } from '../../../../src/net/sockets/index.js'
@@ -113,7 +113,7 @@ export async function withTls(options: Options, body: (fixture: TlsFixture) => P
   const node = new FakeNode()
   const redisNode = await (sharedNode ??= startInterceptingNode())
   const redis = new RedisServer(redisNode, { ...redisOptionsDefault, ...options.redis }, log, options.access)
-  const http = createHttpServer(
+  const http = new HttpServer(
     node,
     { ...httpOptionsDefault, ...options.http, tls: gate },
     log,
