@@ -230,3 +230,6 @@ export function describeKvError(detail: KvErrorDetail): string {
 
 /** The message of an error, or any other thrown value as a string. */
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
+
+/** The error of a node that has no capacity for a request now. The client may try again after a second. */
+export const overloaded = (reason: string): KvErrorDetail => ({ code: 'overloaded', reason, retryAfterSeconds: 1 })

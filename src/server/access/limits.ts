@@ -1,4 +1,4 @@
-import { FairQueue } from '../../base/index.js'
+import { FairQueue, overloaded } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import { ResourceBudget, limitWithin, nothingHeld, RESOURCES, TUNING } from '../../ports/index.js'
 import type { QueueUse, Requester, Resource } from '../../ports/index.js'
@@ -24,17 +24,9 @@ const COORDINATOR_RPC_COUNT_MAX = 48
 const SWEEP_COUNT_MIN = 1024
 
 /** The error for a client that already holds its fair share of connections when the node has none left. */
-export const NO_CONNECTIONS_LEFT: KvErrorDetail = {
-  code: 'overloaded',
-  reason: 'it has too many connections',
-  retryAfterSeconds: 1
-}
+export const NO_CONNECTIONS_LEFT = overloaded('it has too many connections')
 
-const NO_TIME_LEFT: KvErrorDetail = {
-  code: 'overloaded',
-  reason: 'it gets more requests than it has time for',
-  retryAfterSeconds: 1
-}
+const NO_TIME_LEFT = overloaded('it gets more requests than it has time for')
 
 const SHOWN_AS = {
   [RESOURCES.connections]: { name: 'client_connections', unit: 'items' },

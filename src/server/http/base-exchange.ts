@@ -1,5 +1,5 @@
 import { type Caller, ANONYMOUS, type ClientUsage } from '../access/index.js'
-import { AssertionError, type KvErrorDetail } from '../../base/index.js'
+import { AssertionError, type KvErrorDetail, overloaded } from '../../base/index.js'
 import type { NodeApi, RequestTrace } from '../../ports/index.js'
 import type { Connection } from './connection/connections.js'
 import { errorText, statusByCode } from './response/error-status.js'
@@ -142,8 +142,7 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
   /** The error for Redis commands that must not begin any more, because they may be long and their client has left. */
   checkClientLeft(): KvErrorDetail | undefined {
     if (!this.hasLeft() || performance.now() - this.#readAtMs < LEFT_AGE_MS_MAX) return undefined
-    const reason = 'the client closed its side of the connection while the request had to wait'
-    return { code: 'overloaded', reason, retryAfterSeconds: 1 }
+    return overloaded('the client closed its side of the connection while the request had to wait')
   }
 
   get clientAddress(): string | undefined {

@@ -5,6 +5,7 @@ import { validateKey, VALUE_BYTES_MAX } from '../../ports/index.js'
 import { STEP_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { OriginReply } from '../../../protocols/kv/index.js'
 import { TOPIC_NAME_BYTES_MAX } from '../../../protocols/pubsub/index.js'
+import { overloaded } from '../../base/index.js'
 import { runExclusive, runForScript } from './cross-bucket-commands.js'
 import { word } from './commands/arguments.js'
 import type { Args, Command, Context, ExclusiveContext } from './commands/command.js'
@@ -66,11 +67,7 @@ const SKIPPED: Readonly<Record<SkipReason, string>> = {
   argument_too_large: `LIMIT string exceeds maximum allowed size (${VALUE_BYTES_MAX} bytes)`,
   too_many_arguments: `LIMIT a command may have at most ${KEPT_ARGUMENT_COUNT_MAX} arguments; send fewer keys at once`,
   command_too_large: 'LIMIT the command is too large for this node; send fewer keys or values at once',
-  over_budget: failureReply({
-    code: 'overloaded',
-    reason: 'it is receiving too many large commands',
-    retryAfterSeconds: 1
-  }).text
+  over_budget: failureReply(overloaded('it is receiving too many large commands')).text
 }
 
 /**

@@ -1,3 +1,4 @@
+import { overloaded } from '../../../base/index.js'
 import type { ClientUsage, Authenticator, Principal } from '../../access/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
 import { type ResourceBudget, RESOURCES } from '../../../ports/index.js'
@@ -40,11 +41,7 @@ export class LongLivedRequestTracker {
   enter(request: LongLivedRequest, finish: () => void): boolean {
     const { client } = request
     if (!this.#budget.hasCapacity(client, 1)) {
-      request.fail({
-        code: 'overloaded',
-        reason: `it has ${this.#budget.held} watches, streams and waiting reads`,
-        retryAfterSeconds: 1
-      })
+      request.fail(overloaded(`it has ${this.#budget.held} watches, streams and waiting reads`))
     }
     if (request.settled) return false
     request.releaseRequest()

@@ -1,4 +1,5 @@
 import type { KvErrorDetail, Logger } from '../../../base/index.js'
+import { overloaded } from '../../../base/index.js'
 import { redactSecrets } from '../../access/index.js'
 import { retryAfterSeconds } from './error-status.js'
 import { quote } from '../request/request-error.js'
@@ -98,35 +99,19 @@ export const unexpected: KvErrorDetail = { code: 'internal', reason: 'unexpected
 export const withoutCluster: KvErrorDetail = { code: 'not_ready', reason: 'it belongs to no cluster yet' }
 
 /** The error for when too many requests on keys are pending. */
-export const requestsOverloaded: KvErrorDetail = {
-  code: 'overloaded',
-  reason: 'too many requests are waiting',
-  retryAfterSeconds: 1
-}
+export const requestsOverloaded = overloaded('too many requests are waiting')
 
 /**
  * The error for when too many requests for reports on the cluster, such as the list of members or partitions, are
  * pending.
  */
-export const reportsOverloaded: KvErrorDetail = {
-  code: 'overloaded',
-  reason: 'too many report requests are in flight',
-  retryAfterSeconds: 1
-}
+export const reportsOverloaded = overloaded('too many report requests are in flight')
 
 /** The error for when the server already holds too many bytes of request bodies. */
-export const bodiesOverloaded: KvErrorDetail = {
-  code: 'overloaded',
-  reason: 'too many bytes of request bodies at once',
-  retryAfterSeconds: 1
-}
+export const bodiesOverloaded = overloaded('too many bytes of request bodies at once')
 
 /** The error for when the server already holds too many bytes of large responses. */
-export const responsesOverloaded: KvErrorDetail = {
-  code: 'overloaded',
-  reason: 'too many response bytes at once',
-  retryAfterSeconds: 1
-}
+export const responsesOverloaded = overloaded('too many response bytes at once')
 
 /**
  * Logs an exception that was thrown while a request was handled. It is a bug of this program, never the client's fault.
