@@ -3,17 +3,10 @@ import type { KvErrorDetail } from '../../../base/index.js'
 import type { Exchange } from '../exchange.js'
 import type { ResponseStream } from './response-stream.js'
 import { errorObject } from './error-status.js'
-import { CommonHeaders } from './reply.js'
+import { uncachedHeaders } from './reply.js'
 
 /** The response headers of an event stream. `X-Accel-Buffering` keeps nginx from buffering the events. */
-export const eventHeaders = new CommonHeaders(
-  'Content-Type',
-  'text/event-stream',
-  'Cache-Control',
-  'no-store',
-  'X-Accel-Buffering',
-  'no'
-)
+export const eventHeaders = uncachedHeaders('text/event-stream', { 'X-Accel-Buffering': 'no' })
 
 /** An SSE comment, which clients ignore. Clients and proxies time out a silent connection. */
 export const KEEP_ALIVE = ': alive\n\n'

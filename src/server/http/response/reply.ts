@@ -27,29 +27,24 @@ export class CommonHeaders {
   readonly pairs: readonly Header[]
   readonly lines: string
 
-  constructor(...pairs: Header[]) {
-    this.pairs = pairs
-    this.lines = flatten(headerLines(pairs))
+  constructor(headers: Readonly<Record<string, string>>) {
+    this.pairs = Object.entries(headers).flat()
+    this.lines = flatten(headerLines(this.pairs))
   }
 }
 
-export const noHeaders = new CommonHeaders()
-export const jsonHeaders = new CommonHeaders('Content-Type', 'application/json')
+export const noHeaders = new CommonHeaders({})
+export const jsonHeaders = new CommonHeaders({ 'Content-Type': 'application/json' })
 /**
- * `no-store` is needed because a cached response would make a linearizable read stale. Without this header, a caching
- * proxy may store the response: Varnish, for example, caches every response to a GET for two minutes.
+ * Headers with `no-store`, because a cached response would make a linearizable read stale. Without this header, a
+ * caching proxy may store the response: Varnish, for example, caches every response to a GET for two minutes.
  */
-export const readJsonHeaders = new CommonHeaders('Content-Type', 'application/json', 'Cache-Control', 'no-store')
+export const uncachedHeaders = (contentType: string, more?: Readonly<Record<string, string>>): CommonHeaders =>
+  new CommonHeaders({ 'Content-Type': contentType, ...more, 'Cache-Control': 'no-store' })
+export const readJsonHeaders = uncachedHeaders('application/json')
 export const NDJSON = 'application/x-ndjson'
 /** The headers of a response that may be streamed line by line. They keep nginx from buffering the lines. */
-export const lineHeaders = new CommonHeaders(
-  'Content-Type',
-  NDJSON,
-  'Cache-Control',
-  'no-store',
-  'X-Accel-Buffering',
-  'no'
-)
+export const lineHeaders = uncachedHeaders(NDJSON, { 'X-Accel-Buffering': 'no' })
 
 export interface FailOptions {
   /** Replaces the usual body of the error. */

@@ -3,18 +3,13 @@ import * as v from 'valibot'
 import { FAULT_KINDS, type LabResponse, type LabCall, type LabStatus } from '../../../client/lab/index.js'
 import { type Endpoint, type Route, changeRoute, errorResponse, jsonResponse, route, s } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
-import { CommonHeaders, readJsonHeaders } from '../response/reply.js'
+import { readJsonHeaders, uncachedHeaders } from '../response/reply.js'
 
 /** The longest duration of an injected fault: one hour. */
 const FAULT_MS_MAX = 3_600_000
-const scenarioHeaders = new CommonHeaders(
-  'Content-Type',
-  'application/yaml',
-  'Content-Disposition',
-  'attachment; filename="lab.yaml"',
-  'Cache-Control',
-  'no-store'
-)
+const scenarioHeaders = uncachedHeaders('application/yaml', {
+  'Content-Disposition': 'attachment; filename="lab.yaml"'
+})
 
 const kind = s.picklist(...FAULT_KINDS)
 

@@ -3,7 +3,7 @@ import * as v from 'valibot'
 import { METRICS_CONTENT_TYPE, metricsText } from '../../metrics/index.js'
 import { route, s } from '../declaration/index.js'
 import type { Exchange, ReportBody } from '../exchange.js'
-import { CommonHeaders } from '../response/reply.js'
+import { uncachedHeaders } from '../response/reply.js'
 import { jsonBytes } from '../response/to-json.js'
 
 /**
@@ -13,7 +13,7 @@ import { jsonBytes } from '../response/to-json.js'
 const RECHECKS_MAX = 5
 const RECHECK_EVERY_MS = 100
 
-const metricsHeaders = new CommonHeaders('Content-Type', METRICS_CONTENT_TYPE, 'Cache-Control', 'no-store')
+const metricsHeaders = uncachedHeaders(METRICS_CONTENT_TYPE)
 
 /** How much free space a node's disk has. */
 export const freeSpace = s.picklist('ample', 'short', 'none')

@@ -47,16 +47,12 @@ function read(name: FileName): UiFile {
   // The package is resolved by name, because this module's own path is different in the bundle.
   const root = dirname(createRequire(import.meta.url).resolve('gokeydb/package.json'))
   const plain = readFileSync(join(root, 'dist/page', name))
-  const headers = new CommonHeaders(
-    'Content-Type',
-    `${TYPES[name]}; charset=utf-8`,
-    'Content-Security-Policy',
-    POLICY,
-    'X-Content-Type-Options',
-    'nosniff',
-    'Referrer-Policy',
-    'no-referrer'
-  )
+  const headers = new CommonHeaders({
+    'Content-Type': `${TYPES[name]}; charset=utf-8`,
+    'Content-Security-Policy': POLICY,
+    'X-Content-Type-Options': 'nosniff',
+    'Referrer-Policy': 'no-referrer'
+  })
   return {
     plain,
     zipped: gzipSync(plain),

@@ -3,10 +3,10 @@ import { BUCKET_COUNT, toBucket } from '../../../base/index.js'
 import type { ExportRequest, ExportResponse, HeldResponse } from '../../../ports/index.js'
 import { errorResponse, jsonResponse, route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
-import { CommonHeaders } from '../response/reply.js'
+import { uncachedHeaders } from '../response/reply.js'
 import { MANY_KEYS } from '../connection/pipeline-sequencer.js'
 
-const pageHeaders = new CommonHeaders('Content-Type', 'application/octet-stream', 'Cache-Control', 'no-store')
+const pageHeaders = uncachedHeaders('application/octet-stream')
 
 const id = s.requiredString(
   'the id that POST /v1/exports has given',

@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer'
 import { assert, keyText } from '../../../base/index.js'
 import type { KvResponse } from '../../../ports/index.js'
 import { JsonWriter } from '../response/json-writer.js'
-import { CommonHeaders, readJsonHeaders } from '../response/reply.js'
+import { readJsonHeaders, uncachedHeaders } from '../response/reply.js'
 import type { Header, Responder } from '../response/reply.js'
 
 const [QUOTE, BACKSLASH, ASCII_MAX] = [0x22, 0x5c, 0x7f]
@@ -45,22 +45,8 @@ export interface ReadForm {
  * The response headers for a value that is valid UTF-8; the next constant has those for other values. Both have
  * `no-store`, because a cached response would make a linearizable read stale.
  */
-const asText = new CommonHeaders(
-  'Content-Type',
-  'text/plain; charset=utf-8',
-  'X-Content-Type-Options',
-  'nosniff',
-  'Cache-Control',
-  'no-store'
-)
-const asBytes = new CommonHeaders(
-  'Content-Type',
-  'application/octet-stream',
-  'X-Content-Type-Options',
-  'nosniff',
-  'Cache-Control',
-  'no-store'
-)
+const asText = uncachedHeaders('text/plain; charset=utf-8', { 'X-Content-Type-Options': 'nosniff' })
+const asBytes = uncachedHeaders('application/octet-stream', { 'X-Content-Type-Options': 'nosniff' })
 
 /** Sends the node's response to a get. */
 export function respondToGet(reply: Responder, form: ReadForm, response: KvResponse): void {
