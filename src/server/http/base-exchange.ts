@@ -9,7 +9,6 @@ import {
   type CommonHeaders,
   type FailOptions,
   type Header,
-  type Responder,
   responsesOverloaded,
   bodiesOverloaded,
   errorHeaders,
@@ -49,7 +48,7 @@ export interface HttpResponse {
  * against the server's memory limit for bodies. The subclasses send the responses: `Exchange` for requests that
  * node:http has read, and `FastPathExchange` for those that the faster parser in `fast/` has read.
  */
-export abstract class BaseExchange implements OrderedRequest, Responder, ArrivingRequest, CompletedRequest {
+export abstract class BaseExchange implements OrderedRequest, ArrivingRequest, CompletedRequest {
   readonly method: string
   /** The request's path without the query, and with `{key}` or `{db}` in place of a key or a database. */
   readonly path: string
@@ -288,7 +287,7 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
    * `write` is a bug, and is logged and reported as an internal error.
    */
   writeResponse<Form, Given>(
-    write: (reply: Responder, form: Form, given: Given) => void,
+    write: (exchange: BaseExchange, form: Form, given: Given) => void,
     form: Form,
     given: Given
   ): void {
@@ -308,11 +307,15 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
     return sizeBytes < LARGE_RESPONSE_BYTES_MIN || responses.held === 0 || responses.hasCapacity(this.client, sizeBytes)
   }
 
+  /** Responds with status 200 and JSON. */
   succeedJson(text: string): void {
     this.succeed(text, this.isSafe ? readJsonHeaders : jsonHeaders)
   }
 
-  /** @param bypassesBudget whether to send the response even if the memory budget for responses is exhausted */
+  /**
+   * Responds with a body. `common` has the content type.
+   * @param bypassesBudget whether to send the response even if the memory budget for responses is exhausted
+   */
   succeed(
     body: string | Uint8Array,
     common: CommonHeaders,

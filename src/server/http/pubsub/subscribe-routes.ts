@@ -2,8 +2,8 @@ import * as v from 'valibot'
 import { TOPIC_NAME_BYTES_MAX } from '../../../../protocols/pubsub/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
 import { type Publication, type Subscriber, type Topic, UNREAD_MESSAGES_BYTES_MAX } from '../../../ports/index.js'
-import { ResponseStream, SharedChunk, type StreamOwner } from '../response/response-stream.js'
-import { KEEP_ALIVE, admitEventStream, endEventStream, eventHeaders } from '../response/event-stream.js'
+import { type ResponseStream, SharedChunk } from '../response/response-stream.js'
+import { admitEventStream, openEventStream } from '../response/event-stream.js'
 import { JsonWriter } from '../response/json-writer.js'
 import { responsesOverloaded } from '../response/reply.js'
 import { MANY_KEYS } from '../connection/pipeline-sequencer.js'
@@ -123,7 +123,7 @@ interface WaitingMessage {
 }
 
 /** One subscription, from its request to its end. */
-class SubscriptionStream implements Subscriber, StreamOwner {
+class SubscriptionStream implements Subscriber {
   readonly #exchange: Exchange
   /**
    * The event stream, created once the subscription is confirmed. Until then, a failure is sent as an ordinary error
@@ -153,11 +153,7 @@ class SubscriptionStream implements Subscriber, StreamOwner {
     const exchange = this.#exchange
     if (!admitEventStream(exchange)) return
     const { pubsub } = exchange.api
-    const keepAlive = setInterval(() => {
-      this.#stream?.writeIfIdle(KEEP_ALIVE)
-    }, exchange.shared.options.checkIntervalMs)
     exchange.whenSettled(() => {
-      clearInterval(keepAlive)
       pubsub.unsubscribe(this, 'all')
       for (const message of this.#waiting) this.#remove(message)
     })
@@ -167,9 +163,9 @@ class SubscriptionStream implements Subscriber, StreamOwner {
       exchange.awaitResponse((failure) => {
         if (failure !== undefined) exchange.fail(failure.detail)
         if (exchange.settled) return
-        this.#stream = new ResponseStream(exchange, eventHeaders, this)
+        this.#stream = openEventStream(exchange, () => this.#writeWaiting())
         this.#stream.writeText('id: 1\nevent: subscribed\ndata: {}\n\n')
-        this.onDrain()
+        this.#writeWaiting()
       })
     )
   }
@@ -189,14 +185,14 @@ class SubscriptionStream implements Subscriber, StreamOwner {
 
   gap(): void {
     this.#hasGap = true
-    if (!this.#exchange.settled) this.onDrain()
+    if (!this.#exchange.settled) this.#writeWaiting()
   }
 
   ended(detail: KvErrorDetail): void {
     this.#exchange.fail(detail)
   }
 
-  onDrain(): void {
+  #writeWaiting(): void {
     if (this.#hasGap && this.#stream?.hasCapacity() === true) {
       this.#hasGap = false
       this.#stream.writeText('event: gap\ndata: {}\n\n')
@@ -206,10 +202,6 @@ class SubscriptionStream implements Subscriber, StreamOwner {
       this.#write(message.chunk, message.topic)
       this.#remove(message)
     }
-  }
-
-  onFail(detail: KvErrorDetail): void {
-    endEventStream(this.#stream, detail)
   }
 
   #write(chunk: SharedChunk, topic: Topic): void {

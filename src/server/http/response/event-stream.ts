@@ -1,7 +1,7 @@
 /** Helpers for responses with server-sent events (WHATWG HTML, section 9.2). */
 import type { KvErrorDetail } from '../../../base/index.js'
 import type { Exchange } from '../exchange.js'
-import type { ResponseStream } from './response-stream.js'
+import { ResponseStream } from './response-stream.js'
 import { errorObject } from './error-status.js'
 import { uncachedHeaders } from './reply.js'
 
@@ -9,7 +9,7 @@ import { uncachedHeaders } from './reply.js'
 export const eventHeaders = uncachedHeaders('text/event-stream', { 'X-Accel-Buffering': 'no' })
 
 /** An SSE comment, which clients ignore. Clients and proxies time out a silent connection. */
-export const KEEP_ALIVE = ': alive\n\n'
+const KEEP_ALIVE = ': alive\n\n'
 
 /**
  * Admits a long-lived request, which runs until its client disconnects, its token becomes invalid or the server stops.
@@ -25,6 +25,24 @@ export function admitEventStream(exchange: Exchange): boolean {
     exchange.request.socket.destroy()
   })
   return isAdmitted
+}
+
+/**
+ * Begins the response with an event stream, which gets a comment whenever it is idle at a multiple of `keepAliveMs`. If
+ * the request fails from now on, the stream ends with the error.
+ */
+export function openEventStream(
+  exchange: Exchange,
+  onDrain: () => void,
+  keepAliveMs = exchange.shared.options.checkIntervalMs
+): ResponseStream {
+  const stream = new ResponseStream(exchange, eventHeaders, {
+    onDrain,
+    onFail: (detail) => endEventStream(stream, detail)
+  })
+  const keepAlive = setInterval(() => stream.writeIfIdle(KEEP_ALIVE), keepAliveMs)
+  exchange.whenSettled(() => clearInterval(keepAlive))
+  return stream
 }
 
 /**

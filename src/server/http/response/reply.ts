@@ -53,21 +53,6 @@ export interface FailOptions {
   readonly more?: readonly Header[]
 }
 
-/**
- * Responds to a request, whether node:http or the faster parser in `fast/` has read it. The first response counts;
- * later calls do nothing.
- */
-export interface Responder {
-  /** Responds with a body, by default with status 200. `common` has the content type. */
-  succeed(body: string | Uint8Array, common: CommonHeaders, more?: readonly Header[], status?: number): void
-  /** Responds without a body, by default with status 204. */
-  succeedEmpty(headers: Header[], status?: number): void
-  /** Responds with status 200 and JSON. */
-  succeedJson(text: string): void
-  /** Responds with an error. */
-  fail(detail: KvErrorDetail, options?: FailOptions): void
-}
-
 /** The headers of an error whose body is `text`. */
 export function errorHeaders(detail: KvErrorDetail, text: string, more: readonly Header[] = []): Header[] {
   const headers: Header[] = [

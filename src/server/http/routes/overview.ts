@@ -1,14 +1,15 @@
 import type { KvErrorDetail } from '../../../base/index.js'
 import { ELECTION_MS_MAX } from '../../../health/index.js'
+import { memoize } from '../../../base/index.js'
 import { jsonResponse, route, s } from '../declaration/index.js'
-import { KEEP_ALIVE, admitEventStream, endEventStream, eventHeaders } from '../response/event-stream.js'
+import { admitEventStream, openEventStream } from '../response/event-stream.js'
 import type { Exchange } from '../exchange.js'
 import type { OverviewSnapshot } from './overview-feed.js'
 import { responsesOverloaded } from '../response/reply.js'
 import { relayedSchema } from './members.js'
 import { planState } from './plans.js'
 import { scrubFields, zones } from './status.js'
-import { ResponseStream, SharedChunk, type StreamOwner } from '../response/response-stream.js'
+import { type ResponseStream, SharedChunk } from '../response/response-stream.js'
 import { toJson } from '../response/to-json.js'
 
 const STARTING: KvErrorDetail = { code: 'not_ready', reason: 'it is still starting' }
@@ -137,19 +138,13 @@ function respondOnce(exchange: Exchange, textOf: (snapshot: OverviewSnapshot) =>
   )
 }
 
-const events = new WeakMap<OverviewSnapshot, SharedChunk>()
-
 /** Encodes a cluster overview as a server-sent event. The result is cached, so that all streams share it. */
-function eventOf(snapshot: OverviewSnapshot): SharedChunk {
-  const event = events.get(snapshot) ?? new SharedChunk(Buffer.from(`data: ${snapshot.json}\n\n`))
-  events.set(snapshot, event)
-  return event
-}
+const eventOf = memoize(({ json }: OverviewSnapshot) => new SharedChunk(Buffer.from(`data: ${json}\n\n`)))
 
 /**
  * Streams cluster overviews to one client. A slow client misses intermediate overviews, so nothing queues up for it.
  */
-class OverviewStream implements StreamOwner {
+class OverviewStream {
   readonly #exchange: Exchange
   /** The event stream, created at the first event. Until then, a failure is sent as an ordinary error response. */
   #stream: ResponseStream | undefined
@@ -170,9 +165,6 @@ class OverviewStream implements StreamOwner {
         this.#send()
       })
     }, FIRST_EVENT_MS_MAX)
-    const keepAlive = setInterval(() => {
-      this.#stream?.writeIfIdle(KEEP_ALIVE)
-    }, KEEP_ALIVE_EVERY_MS)
     const unsubscribe = exchange.shared.overviews.subscribe((snapshot, isSettled) => {
       this.#newest = snapshot
       isDue ||= isSettled
@@ -183,23 +175,14 @@ class OverviewStream implements StreamOwner {
     })
     exchange.whenSettled(() => {
       clearTimeout(first)
-      clearInterval(keepAlive)
       unsubscribe()
     })
-  }
-
-  onDrain(): void {
-    this.#send()
-  }
-
-  onFail(detail: KvErrorDetail): void {
-    endEventStream(this.#stream, detail)
   }
 
   #send(): void {
     const snapshot = this.#newest
     if (snapshot === undefined || snapshot === this.#sent || this.#exchange.settled) return
-    const stream = (this.#stream ??= new ResponseStream(this.#exchange, eventHeaders, this))
+    const stream = (this.#stream ??= openEventStream(this.#exchange, () => this.#send(), KEEP_ALIVE_EVERY_MS))
     if (!stream.hasCapacity()) return
     this.#sent = snapshot
     if (!stream.write(eventOf(snapshot))) this.#exchange.fail(responsesOverloaded)

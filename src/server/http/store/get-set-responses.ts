@@ -3,15 +3,16 @@ import { assert, keyText } from '../../../base/index.js'
 import type { KvResponse } from '../../../ports/index.js'
 import { JsonWriter } from '../response/json-writer.js'
 import { readJsonHeaders, uncachedHeaders } from '../response/reply.js'
-import type { Header, Responder } from '../response/reply.js'
+import type { Header } from '../response/reply.js'
+import type { BaseExchange } from '../base-exchange.js'
 
 const [QUOTE, BACKSLASH, ASCII_MAX] = [0x22, 0x5c, 0x7f]
 
 /** Sends the node's response to a set. */
-export function respondToSet(reply: Responder, key: Buffer, response: KvResponse): void {
-  if (response.kind === 'failed') return reply.fail(response.detail)
+export function respondToSet(exchange: BaseExchange, key: Buffer, response: KvResponse): void {
+  if (response.kind === 'failed') return exchange.fail(response.detail)
   assert(response.kind === 'set', `the node responded to a set with "${response.kind}"`)
-  reply.succeedJson(`{"key":${quotedKey(key)},"revision":${response.revision}}`)
+  exchange.succeedJson(`{"key":${quotedKey(key)},"revision":${response.revision}}`)
 }
 
 /**
@@ -27,10 +28,10 @@ function quotedKey(key: Buffer): string {
 }
 
 /** Sends the node's response to a delete. Deleting a key that does not exist succeeds with `"deleted":false`. */
-export function respondToDelete(reply: Responder, response: KvResponse): void {
-  if (response.kind === 'failed') return reply.fail(response.detail)
+export function respondToDelete(exchange: BaseExchange, response: KvResponse): void {
+  if (response.kind === 'failed') return exchange.fail(response.detail)
   assert(response.kind === 'delete', `the node responded to a delete with "${response.kind}"`)
-  reply.succeedJson(`{"deleted":${response.deleted},"revision":${response.revision}}`)
+  exchange.succeedJson(`{"deleted":${response.deleted},"revision":${response.revision}}`)
 }
 
 /** The options of a read that determine how its response is formatted. */
@@ -49,14 +50,14 @@ const asText = uncachedHeaders('text/plain; charset=utf-8', { 'X-Content-Type-Op
 const asBytes = uncachedHeaders('application/octet-stream', { 'X-Content-Type-Options': 'nosniff' })
 
 /** Sends the node's response to a get. */
-export function respondToGet(reply: Responder, form: ReadForm, response: KvResponse): void {
-  if (response.kind === 'failed') return reply.fail(response.detail)
+export function respondToGet(exchange: BaseExchange, form: ReadForm, response: KvResponse): void {
+  if (response.kind === 'failed') return exchange.fail(response.detail)
   if (response.kind === 'missing')
-    return reply.fail({ code: 'key_missing' }, form.local ? { more: ['X-Max-Age-Ms', response.ageMsMax] } : {})
+    return exchange.fail({ code: 'key_missing' }, form.local ? { more: ['X-Max-Age-Ms', response.ageMsMax] } : {})
   assert(response.kind === 'value', `the node responded to a get with "${response.kind}"`)
   const more = valueHeaders(form, response)
-  if (form.json) reply.succeed(jsonValue(form.key, response), readJsonHeaders, more)
-  else reply.succeed(response.value, isUtf8(response.value) ? asText : asBytes, more)
+  if (form.json) exchange.succeed(jsonValue(form.key, response), readJsonHeaders, more)
+  else exchange.succeed(response.value, isUtf8(response.value) ? asText : asBytes, more)
 }
 
 type ValueResponse = Extract<KvResponse, { kind: 'value' }>

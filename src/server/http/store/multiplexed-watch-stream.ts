@@ -4,9 +4,9 @@ import type { WatchEvent, WatchHandle } from '../../../ports/index.js'
 import type { Exchange } from '../exchange.js'
 import { RequestError } from '../request/request-error.js'
 import { errorObject } from '../response/error-status.js'
-import { KEEP_ALIVE, admitEventStream, endEventStream, eventHeaders } from '../response/event-stream.js'
+import { admitEventStream, openEventStream } from '../response/event-stream.js'
 import { responsesOverloaded } from '../response/reply.js'
-import { ResponseStream, type StreamOwner } from '../response/response-stream.js'
+import type { ResponseStream } from '../response/response-stream.js'
 import { encodeChanges } from './event-data.js'
 import { START, parseWatchQuery } from './watch-route.js'
 import type { WatchUpdate } from './watch-update.js'
@@ -33,7 +33,7 @@ export function peerOfStream(id: string): PeerId | undefined {
 }
 
 /** The response to `GET /v1/watches`. Its watches have the permissions of that request. */
-export class MultiplexedWatchStream implements StreamOwner {
+export class MultiplexedWatchStream {
   readonly #exchange: Exchange
   readonly #stream: ResponseStream
   readonly #watches = new Map<number, OpenWatch>()
@@ -49,10 +49,8 @@ export class MultiplexedWatchStream implements StreamOwner {
     const { watchStreams, options } = exchange.shared
     const id = `${options.peer ?? ''}.${randomUUID()}`
     const opened = new MultiplexedWatchStream(exchange)
-    const keepAlive = setInterval(() => opened.#stream.writeIfIdle(KEEP_ALIVE), options.checkIntervalMs)
     watchStreams.set(id, opened)
     exchange.whenSettled(() => {
-      clearInterval(keepAlive)
       watchStreams.delete(id)
       for (const watch of opened.#watches.keys()) opened.#close(watch)
     })
@@ -61,7 +59,7 @@ export class MultiplexedWatchStream implements StreamOwner {
 
   private constructor(exchange: Exchange) {
     this.#exchange = exchange
-    this.#stream = new ResponseStream(exchange, eventHeaders, this)
+    this.#stream = openEventStream(exchange, () => this.#onDrain())
   }
 
   /** Applies an update if it is the next one. @returns whether it has been applied, now or earlier */
@@ -140,7 +138,7 @@ export class MultiplexedWatchStream implements StreamOwner {
   }
 
   /** Resumes first the watches that were served longest ago, so that a busy one cannot starve the others. */
-  onDrain(): void {
+  #onDrain(): void {
     clearImmediate(this.#resuming)
     if (!this.#stream.hasCapacity()) return
     this.#controlBytes = 0
@@ -149,10 +147,6 @@ export class MultiplexedWatchStream implements StreamOwner {
       this.#paused.delete(watch)
       watch.handle?.resume()
     }
-    if (this.#paused.size > 0) this.#resuming = setImmediate(() => this.onDrain())
-  }
-
-  onFail(detail: KvErrorDetail): void {
-    endEventStream(this.#stream, detail)
+    if (this.#paused.size > 0) this.#resuming = setImmediate(() => this.#onDrain())
   }
 }
