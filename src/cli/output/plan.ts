@@ -74,11 +74,8 @@ function shareOf({ steps, bytes }: Plan): number {
 
 /** Describes a scaling plan in one sentence, whatever its state. */
 export function formatHeadline(plan: Plan): string {
-  const {
-    state,
-    partitions: { from, to, now },
-    reason
-  } = plan
+  const { state, reason } = plan
+  const { from, to, now } = plan.partitions
   const name = from === to ? 'the plan to move replicas' : `the plan from ${from} to ${to}`
   switch (state) {
     case 'none':

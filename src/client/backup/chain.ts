@@ -41,11 +41,8 @@ export async function checkFile(input: OpenFile, observer: ProgressObserver): Pr
   const { size } = await input.file.stat()
   for await (const _ of reader.pages())
     observer.progress(`checking ${input.name}`, reader.mark.sizeBytes, size, 'bytes')
-  const {
-    header,
-    sections,
-    mark: { sizeBytes, checksum }
-  } = reader
+  const { header, sections } = reader
+  const { sizeBytes, checksum } = reader.mark
   const sum = (field: 'keys' | 'records'): number => sections.reduce((total, section) => total + section[field], 0)
   return {
     ...input,

@@ -269,10 +269,8 @@ export class ConnectionPermit {
   }
 
   #checkConnectionLimit(client: ClientUsage): KvErrorDetail | undefined {
-    const {
-      connections,
-      quota: { connectionsMax = Infinity }
-    } = this.#limits
+    const { connections, quota } = this.#limits
+    const { connectionsMax = Infinity } = quota
     if (client.held[RESOURCES.connections]! >= connectionsMax) {
       return {
         code: 'client_limited',

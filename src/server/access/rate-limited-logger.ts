@@ -6,9 +6,12 @@ type Level = keyof Logger
 const PERIOD_MS = 10_000
 const LINE_COUNT_MAX = 10
 
+/** How many lines of a kind this period has had, and the last of them. */
 interface Kind {
-  count: number
-  last: readonly [level: Level, message: string, fields: LogFields | undefined]
+  readonly count: number
+  readonly level: Level
+  readonly message: string
+  readonly fields: LogFields | undefined
 }
 
 /**
@@ -46,7 +49,7 @@ export class RateLimitedLogger implements Logger {
   write(level: Level, message: string, fields: LogFields | undefined, subject = ''): void {
     const key = `${message}\n${subject}`
     const count = (this.#kinds.get(key)?.count ?? 0) + 1
-    this.#kinds.set(key, { count, last: [level, message, fields] })
+    this.#kinds.set(key, { count, level, message, fields })
     this.#timer ??= setTimeout(() => {
       this.endPeriod()
     }, PERIOD_MS).unref()
@@ -59,10 +62,7 @@ export class RateLimitedLogger implements Logger {
   endPeriod(): void {
     clearTimeout(this.#timer)
     this.#timer = undefined
-    for (const {
-      count,
-      last: [level, message, fields]
-    } of this.#kinds.values()) {
+    for (const { count, level, message, fields } of this.#kinds.values()) {
       if (count > LINE_COUNT_MAX) this.#log[level](message, { ...fields, times: count - LINE_COUNT_MAX })
     }
     this.#kinds.clear()

@@ -154,12 +154,8 @@ export class Exchange extends BaseExchange {
    * @param key names the report, with everything that it depends on
    */
   report(key: string, compute: () => ReportBody | Promise<ReportBody>, common = readJsonHeaders): void {
-    const {
-      client,
-      shared: {
-        gate: { limits }
-      }
-    } = this
+    const { client } = this
+    const { limits } = this.shared.gate
     if (!limits.reports.take(client, 1)) return this.fail(reportsOverloaded)
     limits.shared.request(
       this.connection.permit,
@@ -246,12 +242,8 @@ export class Exchange extends BaseExchange {
    * get a connection error if the response ended earlier.
    */
   #linger(body: string | Uint8Array): void {
-    const {
-      connection,
-      request,
-      response,
-      shared: { options }
-    } = this
+    const { connection, request, response } = this
+    const { options } = this.shared
     response.write(body)
     const quiet = setTimeout(end, options.lingerMs)
     const enough = setTimeout(end, options.requestTimeoutMs)
@@ -273,10 +265,8 @@ export class Exchange extends BaseExchange {
    * connection as idle, so the connection could be closed with part of the body still unsent.
    */
   #sendLarge(body: string | Uint8Array, { onWriteStart, onFlushed }: LargeResponse): void {
-    const {
-      connection: { socket },
-      response
-    } = this
+    const { response } = this
+    const { socket } = this.connection
     response.once('close', onFlushed)
     if (response.socket === null) response.once('socket', onWriteStart) // earlier responses are sent first
     else onWriteStart()

@@ -239,10 +239,8 @@ export class HttpServer {
    * its TLS handshake it counts as an HTTP connection, so it may be closed to make room, or when the server stops.
    */
   admit(socket: Socket, destination: Destination): void {
-    const {
-      connections,
-      options: { tls }
-    } = this.#shared
+    const { connections } = this.#shared
+    const { tls } = this.#shared.options
     if (!this.#freeCapacity()) return void socket.destroy()
     if (tls === undefined) return destination.open(socket, NOTHING)
     const arriving = connections.openAtGate(socket)
@@ -262,20 +260,17 @@ export class HttpServer {
    * @returns false if the new connection has to be closed instead
    */
   #freeCapacity(): boolean {
-    const {
-      connections,
-      gate: { limits },
-      options: { connectionsMax }
-    } = this.#shared
+    const { connections, gate, options } = this.#shared
+    const { connectionsMax } = options
     const countMax = connectionsMax - (this.#front.other?.connectionCount ?? 0)
     const reserveCount = Math.floor((connectionsMax + SPARE_CONNECTIONS) * (1 + RESERVE_SHARE)) - connectionsMax
     if (connections.count < countMax) return true
-    if (limits.anonymous.size < reserveCount) {
+    if (gate.limits.anonymous.size < reserveCount) {
       const closed = connections.freeCapacity(countMax)
       if (closed > 0) this.#logClosedConnections('many http connections; idle ones are closed for new ones', closed)
       if (connections.count < countMax + reserveCount) return true
     }
-    const hasCapacity = limits.evictAnonymous()
+    const hasCapacity = gate.limits.evictAnonymous()
     this.#logClosedConnections(
       hasCapacity
         ? 'too many connections; those without an admitted client are closed for new ones'

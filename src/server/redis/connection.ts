@@ -509,10 +509,8 @@ export class Connection implements ReplyListener {
     if (this.#isTooLargeForAnonymous(sizeBytes)) return 'command_too_large'
     const ownBytes = sizeBytes + this.#session.transactionBytes
     if (ownBytes <= ALLOWANCE_BYTES) return undefined
-    const {
-      commandBytes,
-      options: { commandsBytesMax, commandOverdraftBytes, timeoutMs }
-    } = this.#server
+    const { commandBytes } = this.#server
+    const { commandsBytesMax, commandOverdraftBytes, timeoutMs } = this.#server.options
     if (ownBytes > Math.max(commandsBytesMax, commandOverdraftBytes) || this.#session.checkAdmission() !== undefined)
       return 'command_too_large'
     if (commandBytes.hasCapacity(this.#session.permit.client, ownBytes - this.#arrivingBytes)) return undefined

@@ -11,11 +11,8 @@ const KINDS = Object.keys(FAULTS) as FaultKind[]
 const SECONDS = [3, 10, 30]
 
 export function Nodes({ error, ...props }: LabProps & { readonly error: ApiError | undefined }): JSX.Element {
-  const {
-    report: { node, nodes, faults, ownFaultSeconds },
-    isAway,
-    send
-  } = props
+  const { report, isAway, send } = props
+  const { node, nodes, faults, ownFaultSeconds } = report
   const [seconds, setSeconds] = useState<number>()
   const actions = (
     <>

@@ -136,12 +136,9 @@ export class ResponseStream {
       this.writeText(before + content)
       return true
     }
-    const {
-      client,
-      shared: { responses },
-      connection: { socket }
-    } = this.#exchange
-    const onClose = this.#exchange.shared.connections.of(socket)?.onClose
+    const { client, connection, shared } = this.#exchange
+    const { responses } = shared
+    const onClose = shared.connections.of(connection.socket)?.onClose
     if (onClose === undefined) return true
     if (!chunk.hold(responses, client)) return false
     const release = (): void => {
@@ -171,20 +168,16 @@ export class ResponseStream {
    */
   end(how: 'complete' | 'broken'): void {
     this.flush()
-    const {
-      response,
-      request: { socket },
-      shared
-    } = this.#exchange
+    const { response, request, shared } = this.#exchange
     this.#exchange.abandon(200)
     // Ends the response only once the kernel has all of it. Otherwise node:http would see an idle connection, and might
     // close it early.
     response.write('', () => {
       if (how === 'complete')
         response.end(() => {
-          if (shared.stopping && this.#exchange.isNewest) socket.destroySoon()
+          if (shared.stopping && this.#exchange.isNewest) request.socket.destroySoon()
         })
-      else socket.destroySoon()
+      else request.socket.destroySoon()
     })
   }
 

@@ -98,13 +98,10 @@ export const inviteRoutes = [
 ]
 
 function createInvite(exchange: Exchange, ttlMs: number, timeoutMs: number): void {
-  const {
-    api,
-    shared: { options }
-  } = exchange
-  if (options.newInvite === undefined)
-    return exchange.fail({ code: 'not_implemented', feature: 'an invite from this server' })
-  const { key, text } = options.newInvite()
+  const { api } = exchange
+  const { newInvite } = exchange.shared.options
+  if (newInvite === undefined) return exchange.fail({ code: 'not_implemented', feature: 'an invite from this server' })
+  const { key, text } = newInvite()
   const createdAtMs = timeMsOf(exchange)
   const expiresAtMs = createdAtMs + ttlMs
   api.changeAdmission(

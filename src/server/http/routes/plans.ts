@@ -140,14 +140,8 @@ export function queryCoordinator(
   reportKey: string,
   send: (done: (write: () => ReportBody) => void) => void
 ): void {
-  const {
-    client,
-    shared: {
-      gate: {
-        limits: { coordinatorRpcs }
-      }
-    }
-  } = exchange
+  const { client } = exchange
+  const { coordinatorRpcs } = exchange.shared.gate.limits
   exchange.report(`${reportKey} for ${client.name}`, async () => {
     if (!coordinatorRpcs.take(client, 1)) return reportsOverloaded
     const write = await new Promise(send).finally(() => {

@@ -166,12 +166,9 @@ export const statusRoutes = [
  * tolerance, so the response can take a moment.
  */
 function status(exchange: Exchange): void {
-  const {
-    api,
-    shared: { options, counts }
-  } = exchange
+  const { options, counts } = exchange.shared
   const compute = (rechecks: number): ReportBody | Promise<ReportBody> => {
-    const report = api.status()
+    const report = exchange.api.status()
     if (report === undefined) return { code: 'not_ready', reason: 'it is still starting' }
     if (report.failureTolerance !== undefined || rechecks === 0)
       return jsonBytes({ ...report, tls: options.tls?.report(), routes: counts.report() })
@@ -182,18 +179,15 @@ function status(exchange: Exchange): void {
 
 /** Serves `/metrics`. A node that is still starting responds too, with the metrics that it has. */
 function metrics(exchange: Exchange): void {
-  const {
-    api,
-    shared: { counts, options, gate }
-  } = exchange
+  const { counts, options, gate } = exchange.shared
   exchange.report(
     'metrics',
     async () => {
       const writing = metricsText({
         certificate: options.tls?.report(),
         ...options.adapterStats?.(),
-        status: api.status(),
-        node: api.measurements(),
+        status: exchange.api.status(),
+        node: exchange.api.measurements(),
         budgets: gate.limits.uses(),
         routes: counts.all()
       })

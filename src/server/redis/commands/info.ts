@@ -118,10 +118,8 @@ const textOf = (name: string, fields: InfoSection): string =>
 
 /** `INFO`. Its `Keyspace` section lists the databases of which the client may read all keys. */
 export function info(args: Args, command: ExclusiveContext): void {
-  const {
-    server,
-    session: { principal, permit }
-  } = command
+  const { server } = command
+  const { principal, permit } = command.session
   const { node } = server
   const requested = args.map(word)
   const isNamed = (section: string): boolean =>
