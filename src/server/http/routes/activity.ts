@@ -1,8 +1,7 @@
-import { isUtf8 } from 'node:buffer'
 import type { ActiveKey, Activity } from '../../../health/index.js'
 import type { ActivityReport, PlacedKey } from '../../../ports/index.js'
 import { route, s } from '../declaration/index.js'
-import { toJson } from '../response/to-json.js'
+import { toJson, keyFields } from '../response/to-json.js'
 
 const KEY_COUNT_MAX = 20
 
@@ -80,17 +79,7 @@ const shown = (report: ActivityReport): Activity => ({
   slowKeys: report.slowKeys.slice(0, KEY_COUNT_MAX).map(withText)
 })
 
-function withText<Entry extends PlacedKey>({
-  database,
-  key,
-  partition,
-  ...rest
-}: Entry): ActiveKey & Omit<Entry, keyof PlacedKey> {
-  const bytes = Buffer.from(key)
-  return {
-    db: database,
-    ...(isUtf8(bytes) ? { key: bytes.toString() } : { key: bytes.toString('base64'), keyEncoding: 'base64' }),
-    partition,
-    ...rest
-  }
+function withText<Entry extends PlacedKey>(entry: Entry): ActiveKey & Omit<Entry, keyof PlacedKey> {
+  const { database, key, partition, ...rest } = entry
+  return { db: database, ...keyFields(key), partition, ...rest }
 }

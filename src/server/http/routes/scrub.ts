@@ -1,6 +1,5 @@
-import { isUtf8 } from 'node:buffer'
 import type { ScrubbedMember, ScrubFindingReport } from '../../../ports/index.js'
-import { toJson } from '../response/to-json.js'
+import { toJson, keyFields } from '../response/to-json.js'
 import { changeRoute, s } from '../declaration/index.js'
 
 const finding = s.object({
@@ -66,7 +65,5 @@ const formatMember = ({ progress: given, ...member }: ScrubbedMember): object =>
 
 function formatFinding({ database, key, ...rest }: ScrubFindingReport): object {
   if (key === undefined) return database === undefined ? rest : { ...rest, db: database }
-  const bytes = Buffer.from(key)
-  const text = isUtf8(bytes) ? { key: bytes.toString() } : { key: bytes.toString('base64'), keyEncoding: 'base64' }
-  return { ...rest, db: database, ...text }
+  return { ...rest, db: database, ...keyFields(key) }
 }
