@@ -1,6 +1,5 @@
+import { MIB } from '../../base/index.js'
 import type { Database } from './level-entries.js'
-
-const MEBIBYTE = 1024 * 1024
 
 /**
  * LevelDB compacts its first level once that level has `FIRST_TABLES_MIN` tables, and its second level once that level
@@ -39,7 +38,7 @@ export class CompactionSpaceEstimator {
     for (const line of this.#database.getProperty('leveldb.stats').split('\n')) {
       const [level, tableCount = 0, mebibytes = 0] = line.trim().split(/\s+/).map(Number)
       if (level !== 0 && level !== 1) continue
-      compactionBytes += mebibytes * MEBIBYTE
+      compactionBytes += mebibytes * MIB
       // LevelDB reports the size of a level rounded to MiB, so only a reported size above the limit proves that the
       // limit is exceeded.
       isShrinking ||= level === 0 ? tableCount >= FIRST_TABLES_MIN : mebibytes > SECOND_MEBIBYTES_MIN

@@ -1,3 +1,4 @@
+import { setTimeout as pause } from 'node:timers/promises'
 import type { DiskError } from '../../ports/index.js'
 import { toDiskError } from './disk-errors.js'
 import type { FreeSpaceMeter } from './free-space.js'
@@ -96,9 +97,7 @@ export class DatabaseReopener {
       (await this.#free.bytesWithoutBallast()) <
       (performance.now() < endMs ? this.#free.reserveBytes : await measureOpeningBytes(this.#directory))
     ) {
-      await new Promise((resolve) => {
-        setTimeout(resolve, CHECK_INTERVAL_MS)
-      })
+      await pause(CHECK_INTERVAL_MS)
       if (this.#hasStoppedWaiting) throw error
     }
   }

@@ -1,4 +1,4 @@
-import { mkdir, open, rename, stat } from 'node:fs/promises'
+import { mkdir, open, rename, stat, writeFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { PRIVATE_DIRECTORY_MODE, PRIVATE_FILE_MODE } from '../../base/index.js'
 
@@ -36,13 +36,7 @@ const isDirectory = (path: string): Promise<boolean> =>
 /** Writes a small private file atomically: after a power failure it is either complete or absent. */
 export async function writeFileDurably(path: string, text: string | Uint8Array): Promise<void> {
   const temporary = `${path}.tmp`
-  const handle = await open(temporary, 'w', PRIVATE_FILE_MODE)
-  try {
-    await handle.writeFile(text)
-    await handle.sync()
-  } finally {
-    await handle.close()
-  }
+  await writeFile(temporary, text, { mode: PRIVATE_FILE_MODE, flush: true })
   await rename(temporary, path)
   await syncDirectory(dirname(path))
 }

@@ -1,6 +1,7 @@
 import { access, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { hasCode } from './disk-errors.js'
+import { DiskError } from '../../ports/index.js'
+import { hasCode, ignoreMissing } from './disk-errors.js'
 import { writeFileDurably } from './durable-file.js'
 
 const MARKER_TEXT = `{
@@ -64,10 +65,10 @@ export interface DirectoryState {
 }
 
 export async function inspectDirectory(directory: string): Promise<DirectoryState> {
-  const [marked, files, format] = await Promise.all([
-    access(markerFile(directory)).then(() => true, absent(false)),
-    readdir(databaseDirectory(directory)).catch(absent<string[]>([])),
-    readFile(formatFile(directory), 'utf8').catch(absent(undefined))
+  const [marked = false, files = [], format] = await Promise.all([
+    access(markerFile(directory)).then(() => true, ignoreMissing),
+    readdir(databaseDirectory(directory)).catch(ignoreMissing),
+    readFile(formatFile(directory), 'utf8').catch(ignoreMissing)
   ])
   const [current, hasFormat] = [files.includes('CURRENT'), format === FORMAT_TEXT]
   return {
@@ -80,20 +81,13 @@ export async function inspectDirectory(directory: string): Promise<DirectoryStat
 }
 
 /**
- * Whether the files of an open database were deleted or moved. LevelDB would not notice for a long time: it continues
- * to write to its open log file, which no later process can find.
+ * Checks that an open database, and the `others` of the node's files, were not deleted or moved. LevelDB would not
+ * notice for a long time: it continues to write to its open log file, which no later process can find.
+ * @throws {DiskError} if one is gone
  */
-export function isDatabaseGone(directory: string): Promise<boolean> {
-  return access(join(databaseDirectory(directory), 'CURRENT')).then(
-    () => false,
-    (error: unknown) => hasCode(error, 'ENOENT')
-  )
-}
-
-/** Makes an error handler that returns `value` if the file does not exist, and rethrows any other error. */
-function absent<Value>(value: Value): (error: unknown) => Value {
-  return (error) => {
-    if (hasCode(error, 'ENOENT')) return value
-    throw error
-  }
+export async function checkExistence(directory: string, ...others: readonly string[]): Promise<void> {
+  const paths = [join(databaseDirectory(directory), 'CURRENT'), ...others]
+  const results = await Promise.allSettled(paths.map((path) => access(path)))
+  if (results.some((result) => result.status === 'rejected' && hasCode(result.reason, 'ENOENT')))
+    throw new DiskError('lost', `the database in ${directory} was deleted or moved while this node was running`)
 }

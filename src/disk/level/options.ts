@@ -1,7 +1,5 @@
-import { assert } from '../../base/index.js'
+import { assert, MIB } from '../../base/index.js'
 import type { MemoryBudgets } from '../../ports/index.js'
-
-const MEBIBYTE = 1024 * 1024
 
 /**
  * The sizes that determine a database's memory and disk space. LevelDB uses at most two write buffers, the cache, and
@@ -57,13 +55,13 @@ const TABLES_PER_DISK = 512
  * An upper bound on the size of LevelDB's level 1 at the time when level 0 is compacted into it. The bound allows for
  * records with large values, which make tables larger than usual.
  */
-const SECOND_LEVEL_BYTES = 16 * MEBIBYTE
+const SECOND_LEVEL_BYTES = 16 * MIB
 
 /**
  * The space that LevelDB needs to open a database after a crash. The write buffers of the crashed process are in two
  * log files. Their contents are written to tables before the log files are deleted.
  */
-export const startBytesOf = ({ writeBufferBytes }: LevelDiskOptions): number => 3 * writeBufferBytes + 4 * MEBIBYTE
+export const startBytesOf = ({ writeBufferBytes }: LevelDiskOptions): number => 3 * writeBufferBytes + 4 * MIB
 
 /**
  * The space that a compaction needs, plus the space for a start after a crash. A compaction needs as much space as
@@ -86,9 +84,9 @@ export const BALLAST_SHARE = 0.4
  */
 export function defaultLevelDiskOptions(capacityBytes: number): LevelDiskOptions {
   const options = {
-    cacheBytes: 8 * MEBIBYTE,
-    writeBufferBytes: clamp(Math.floor(capacityBytes / BUFFERS_PER_DISK), MEBIBYTE, 8 * MEBIBYTE),
-    tableBytes: clamp(Math.floor(capacityBytes / TABLES_PER_DISK), MEBIBYTE, 4 * MEBIBYTE),
+    cacheBytes: 8 * MIB,
+    writeBufferBytes: clamp(Math.floor(capacityBytes / BUFFERS_PER_DISK), MIB, 8 * MIB),
+    tableBytes: clamp(Math.floor(capacityBytes / TABLES_PER_DISK), MIB, 4 * MIB),
     openFilesMax: 1000, // enough tables for 4 GB of data
     reserveBytes: 0,
     reclaimIntervalMs: 10_000

@@ -1,4 +1,5 @@
-import { exponentialDelays } from '../../base/index.js'
+import { setTimeout as pause } from 'node:timers/promises'
+import { exponentialDelays, MIB } from '../../base/index.js'
 import type { DiskUse, KeyRange } from '../../ports/index.js'
 import type { CompactionSpaceEstimator } from './compaction-space-estimator.js'
 import type { FreeSpaceMeter } from './free-space.js'
@@ -7,8 +8,6 @@ import type { RangeUsage } from './garbage.js'
 import { findSplitKey } from './split-key.js'
 import type { Database } from './level-entries.js'
 import type { OpenedDirectory } from './opened-directory.js'
-
-const MEBIBYTE = 1024 * 1024
 
 /**
  * The longest interval between two searches for garbage (deleted or overwritten data), in ms. The interval doubles
@@ -22,7 +21,7 @@ const SEARCH_INTERVAL_MS_MAX_SHORT = 60_000
  * The database counts as quiet if at most this many bytes were written since the last search for reclaimable disk
  * space.
  */
-const QUIET_BYTES_MAX = MEBIBYTE
+const QUIET_BYTES_MAX = MIB
 
 /**
  * If the node was idle since the last search for reclaimable disk space, the next search comes after this many times
@@ -40,15 +39,15 @@ const IDLE_BYTES_MAX = 1024
  * Less garbage than this is ignored. The limit is higher for a busy database, because LevelDB will soon compact most of
  * its garbage anyway, especially obsolete Raft log entries.
  */
-const TOLERATED_BYTES_QUIET = 16 * MEBIBYTE
-const TOLERATED_BYTES_BUSY = 256 * MEBIBYTE
+const TOLERATED_BYTES_QUIET = 16 * MIB
+const TOLERATED_BYTES_BUSY = 256 * MIB
 
 /**
  * A range is compacted in slices of this many bytes. While it compacts a slice, LevelDB does no other background work,
  * except flushing memtables. Larger slices leave fewer small tables behind. Smaller slices block LevelDB's own
  * compactions and `close` for a shorter time.
  */
-const SLICE_BYTES = 32 * MEBIBYTE
+const SLICE_BYTES = 32 * MIB
 
 /**
  * A key range is compacted in slices of `SLICE_BYTES`, with a pause after each that leaves the disk and the processor
@@ -73,8 +72,7 @@ export class SpaceReclaimer {
   readonly #writeNoop: () => Promise<void>
   #timer: NodeJS.Timeout | undefined
   #running: Promise<void> | undefined
-  #endPause: (() => void) | undefined
-  #isClosed = false
+  readonly #closing = new AbortController()
   /** The total bytes written (`FreeSpaceMeter.spentBytes`) at the time of the last search for garbage. */
   #seenBytes = 0
   /** Whether the node wrote almost nothing between the last two searches for garbage. */
@@ -108,21 +106,20 @@ export class SpaceReclaimer {
    * be called after a key range was deleted.
    */
   searchSoon(): void {
-    if (this.#running !== undefined || this.#isClosed || !this.#free.isShort) return
+    if (this.#running !== undefined || this.#closing.signal.aborted || !this.#free.isShort) return
     clearTimeout(this.#timer)
     this.#begin()
   }
 
   /** Resolves once no compaction is running. */
   async close(): Promise<void> {
-    this.#isClosed = true
+    this.#closing.abort()
     clearTimeout(this.#timer)
-    this.#endPause?.()
     await this.#running
   }
 
   #wait(): void {
-    if (this.#isClosed) return
+    if (this.#closing.signal.aborted) return
     this.#timer = setTimeout(
       () => {
         this.#begin()
@@ -168,7 +165,7 @@ export class SpaceReclaimer {
   async #measure(): Promise<RangeUsage[]> {
     const usages: RangeUsage[] = []
     for (const use of withGaps(this.#uses())) {
-      if (this.#isClosed) return []
+      if (this.#closing.signal.aborted) return []
       usages.push({ ...use, takenBytes: await this.#database.approximateSize(use.from, use.to) })
     }
     return usages
@@ -176,7 +173,8 @@ export class SpaceReclaimer {
 
   async #sizeOf(ranges: readonly KeyRange[]): Promise<number> {
     let sizeBytes = 0
-    for (const { from, to } of ranges) if (!this.#isClosed) sizeBytes += await this.#database.approximateSize(from, to)
+    for (const { from, to } of ranges)
+      if (!this.#closing.signal.aborted) sizeBytes += await this.#database.approximateSize(from, to)
     return sizeBytes
   }
 
@@ -186,26 +184,16 @@ export class SpaceReclaimer {
    * space: they work on one table at a time, so they need less free space
    */
   async #compact({ from, to }: KeyRange): Promise<boolean> {
-    for (let at = from; !this.#isClosed && Buffer.compare(at, to) < 0;) {
+    for (let at = from; !this.#closing.signal.aborted && Buffer.compare(at, to) < 0;) {
       const end = await findSplitKey(this.#database, { from: at, to }, SLICE_BYTES)
       if (!(await this.#free.has(this.#compactionSpace.measure().compactionBytes))) return false
       const beganMs = performance.now()
       await this.#database.compactRange(at, end)
       const tookMs = performance.now() - beganMs
-      await this.#pause(Math.min(tookMs * (this.#free.isShort ? REST_FACTOR_SHORT : PAUSE_FACTOR), PAUSE_MS_MAX))
+      const pauseMs = Math.min(tookMs * (this.#free.isShort ? REST_FACTOR_SHORT : PAUSE_FACTOR), PAUSE_MS_MAX)
+      await pause(pauseMs, undefined, { signal: this.#closing.signal }).catch(() => {}) // closing cuts it short
       at = end
     }
     return true
-  }
-
-  async #pause(forMs: number): Promise<void> {
-    if (this.#isClosed) return
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, forMs)
-      this.#endPause = () => {
-        clearTimeout(timer)
-        resolve()
-      }
-    })
   }
 }
