@@ -29,15 +29,7 @@ export const channelTable: Readonly<Record<ChannelName, ChannelRules>> = {
   pubsub: { protocol: PUBSUB_PROTOCOL, priority: 'bulk', ...channelLimits.pubsub }
 }
 
-export const channelNames: readonly ChannelName[] = [
-  'cluster',
-  'membership',
-  'replication',
-  'urgent',
-  'kv',
-  'values',
-  'pubsub'
-]
+export const channelNames = Object.keys(channelTable) as readonly ChannelName[]
 
 /**
  * The protocol id of the private Kademlia DHT. It differs from the default id, so peers of other libp2p networks stay
