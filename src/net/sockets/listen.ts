@@ -1,4 +1,5 @@
-import type { Server } from 'node:net'
+import { once } from 'node:events'
+import type { Server, AddressInfo } from 'node:net'
 import type { Logger } from '../../base/index.js'
 
 /** Where a server listens. */
@@ -10,7 +11,6 @@ export interface ListenAddress {
 /** A server cannot listen: the address is in use, does not belong to this machine, or is not permitted. */
 export class ListenError extends Error {
   override readonly name = 'ListenError'
-  readonly host: string
   readonly port: number
   /** The system's code, such as `EADDRINUSE`, or empty if there is none. */
   readonly code: string
@@ -19,7 +19,6 @@ export class ListenError extends Error {
     const at = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
     const code = typeof cause.code === 'string' ? cause.code : ''
     super(`cannot listen for ${purpose} on ${at}: ${reasonByCode.get(code) ?? cause.message}`, { cause })
-    this.host = host
     this.port = port
     this.code = code
   }
@@ -51,29 +50,16 @@ export const acceptedCount = (): number => accepted
  * @param purpose what the port is for, as error messages name it
  * @throws {ListenError}
  */
-export function listen(
-  server: Server,
-  purpose: string,
-  { host, port }: ListenAddress,
-  log: Logger
-): Promise<ListenAddress> {
-  return new Promise((resolve, reject) => {
-    const fail = (error: Error): void => {
-      reject(new ListenError(purpose, { host, port }, error))
-    }
-    server.once('error', fail)
-    server.listen({ host, port, backlog: BACKLOG }, () => {
-      server.off('error', fail)
-      server.on('error', (error) => {
-        log.error(`the server for ${purpose} failed to accept`, { error: error.message })
-      })
-      server.on('connection', () => {
-        accepted++
-      })
-      const address = server.address()
-      resolve(
-        address === null || typeof address === 'string' ? { host, port } : { host: address.address, port: address.port }
-      )
-    })
+export async function listen(server: Server, purpose: string, at: ListenAddress, log: Logger): Promise<ListenAddress> {
+  await once(server.listen({ ...at, backlog: BACKLOG }), 'listening').catch((error: unknown) => {
+    throw new ListenError(purpose, at, error as Error)
   })
+  server.on('error', (error) => {
+    log.error(`the server for ${purpose} failed to accept`, { error: error.message })
+  })
+  server.on('connection', () => {
+    accepted++
+  })
+  const { address, port } = server.address() as AddressInfo
+  return { host: address, port }
 }

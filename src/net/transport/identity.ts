@@ -98,13 +98,15 @@ async function makePermanent(file: string): Promise<void> {
     await rename(temporaryFile(file), file)
     await syncDirectory(dirname(file))
   } catch (cause) {
-    throw new TransportError(
-      'identity_broken',
-      `${file}: this node's new identity cannot be written (${messageOf(cause)})`,
-      { cause }
-    )
+    throw notWritten(file, cause)
   }
 }
+
+const broken = (file: string, reason: string, options?: ErrorOptions): TransportError =>
+  new TransportError('identity_broken', `${file}: ${reason}`, options)
+
+const notWritten = (file: string, cause: unknown): TransportError =>
+  broken(file, `this node's new identity cannot be written (${messageOf(cause)})`, { cause })
 
 const peerOf = (privateKey: PrivateKey): PeerId => toPeerId(peerIdFromPrivateKey(privateKey).toString())
 
@@ -113,19 +115,14 @@ async function read(file: string): Promise<Buffer | undefined> {
     return await readFile(file)
   } catch (cause) {
     if (cause instanceof Error && 'code' in cause && cause.code === 'ENOENT') return undefined
-    throw new TransportError('identity_broken', `${file}: this node's identity cannot be read (${messageOf(cause)})`, {
-      cause
-    })
+    throw broken(file, `this node's identity cannot be read (${messageOf(cause)})`, { cause })
   }
 }
 
 function parse(file: string, content: Buffer): PrivateKey {
   const advice = `restore the file from a backup. ${START_AS_NEW_NODE}`
   if (content.length !== IDENTITY_BYTES) {
-    throw new TransportError(
-      'identity_broken',
-      `${file}: not a node identity (${content.length} bytes instead of ${IDENTITY_BYTES}); ${advice}`
-    )
+    throw broken(file, `not a node identity (${content.length} bytes instead of ${IDENTITY_BYTES}); ${advice}`)
   }
   try {
     const privateKey = privateKeyFromProtobuf(content)
@@ -135,14 +132,9 @@ function parse(file: string, content: Buffer): PrivateKey {
     if (derived.equals(privateKey.raw.subarray(SEED_BYTES)) && content.equals(privateKeyToProtobuf(privateKey)))
       return privateKey
   } catch (cause) {
-    throw new TransportError('identity_broken', `${file}: not a node identity (${messageOf(cause)}); ${advice}`, {
-      cause
-    })
+    throw broken(file, `not a node identity (${messageOf(cause)}); ${advice}`, { cause })
   }
-  throw new TransportError(
-    'identity_broken',
-    `${file}: a damaged node identity: its private and public key do not match; ${advice}`
-  )
+  throw broken(file, `a damaged node identity: its private and public key do not match; ${advice}`)
 }
 
 /**
@@ -179,11 +171,7 @@ async function create(file: string): Promise<Identity> {
     }
     await syncDirectory(directory)
   } catch (cause) {
-    throw new TransportError(
-      'identity_broken',
-      `${file}: this node's new identity cannot be written (${messageOf(cause)})`,
-      { cause }
-    )
+    throw notWritten(file, cause)
   }
   return { ...identity, makePermanent: () => makePermanent(file) }
 }
