@@ -19,6 +19,7 @@ import type {
   WatchRequest
 } from '../ports/index.js'
 import { buildCommandRequest, decodeCommandResponse } from '../server/commands/index.js'
+import { toMember } from '../client/database/index.js'
 import type { RunningNode } from './start-node.js'
 
 /**
@@ -93,7 +94,7 @@ export function callNode(
       publishAll(api, call.messages, options, callback)
       return
     case 'members':
-      callback(membersOf(api))
+      callback(api.members().map(toMember))
       return
     case 'leave':
       void node.leave().then((error) => (error === undefined ? callback(undefined) : fail(error)))
@@ -246,20 +247,6 @@ const entryOf = ({ key, revision, value, type, expiresAtMs }: ScannedKey): Host.
   ...(type && { type }),
   expiresAtMs
 })
-
-const membersOf = (api: NodeApi): Host.Member[] =>
-  api
-    .members()
-    .map(({ name, peer, health, leaving, hasNoReplicas, zone, multiaddrs, http }) => ({
-      name,
-      peer,
-      health,
-      leaving,
-      ...(hasNoReplicas && { hasNoReplicas }),
-      ...(zone === undefined ? {} : { zone }),
-      multiaddrs,
-      url: http === '' ? undefined : http
-    }))
 
 export const toWatchRequest = ({ database, keys, prefixes, ...rest }: Host.WatchRequest): WatchRequest => ({
   ...rest,

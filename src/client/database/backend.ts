@@ -207,6 +207,13 @@ export interface Member {
   readonly url: string | undefined
 }
 
+/** Keeps of a node's report on a member only what the library shows. */
+export function toMember(report: Omit<Member, 'url'> & { readonly http: string }): Member {
+  const { name, peer, health, leaving, hasNoReplicas, zone, multiaddrs, http } = report
+  const optional = { ...(hasNoReplicas && { hasNoReplicas }), ...(zone !== undefined && { zone }) }
+  return { name, peer, health, leaving, ...optional, multiaddrs, url: http === '' ? undefined : http }
+}
+
 /** Where an embedded node can be reached. */
 export interface Addresses {
   readonly multiaddrs: readonly string[]

@@ -1,4 +1,12 @@
-import { GoKeyDbError, isTemporary, onAbort, scopeToRequest, sendProgram, unchangedError } from '../database/index.js'
+import {
+  GoKeyDbError,
+  isTemporary,
+  onAbort,
+  scopeToRequest,
+  sendProgram,
+  unchangedError,
+  toMember
+} from '../database/index.js'
 import type {
   Backend,
   Bytes,
@@ -238,19 +246,7 @@ export class HttpBackend implements Backend {
   }
 
   async members(options: RequestOptions = {}): Promise<readonly Member[]> {
-    return (await this.nodes.members(options)).map(
-      ({ name, peer, health, leaving, hasNoReplicas, zone, multiaddrs, http }) =>
-        ({
-          name,
-          peer,
-          health,
-          leaving,
-          ...(hasNoReplicas === true && { hasNoReplicas }),
-          ...(zone !== undefined && { zone }),
-          multiaddrs,
-          url: http === '' ? undefined : http
-        }) as Member
-    )
+    return (await this.nodes.members(options)).map((report) => toMember(report as Parameters<typeof toMember>[0]))
   }
 
   close(): Promise<void> {
