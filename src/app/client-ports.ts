@@ -11,7 +11,7 @@ import type { HttpOptions } from '../server/http/index.js'
 import type { AdapterStats } from '../server/metrics/index.js'
 import { RedisServer, redisOptionsDefault } from '../server/redis/index.js'
 import type { RedisOptions } from '../server/redis/index.js'
-import type { NamedClient } from '../../protocols/cluster/index.js'
+import type { NodePorts } from '../node/index.js'
 import { newInvite } from './invites.js'
 import { urlOf } from './node-options.js'
 
@@ -55,11 +55,8 @@ export interface ClientPorts {
    * Redis clients. Undefined if there is neither.
    */
   readonly redisUrl: string | undefined
-  /** The Redis connections that have a name, oldest first. */
-  readonly namedClients: () => Iterable<NamedClient>
-  readonly killClients: RedisServer['killClients']
-  readonly onWatchUpdate: (body: Uint8Array) => void
-  readonly recentLimitErrorCount: () => number
+  /** What the node asks of its clients' connections. Absent without ports. */
+  readonly forNode?: Pick<NodePorts, 'namedClients' | 'killClients' | 'onWatchUpdate' | 'recentLimitErrorCount'>
   /** Makes clients reconnect to other nodes. */
   drain(): void
   /**
@@ -74,10 +71,6 @@ export interface ClientPorts {
 const NO_PORTS: ClientPorts = {
   url: '',
   redisUrl: undefined,
-  namedClients: () => [],
-  killClients: () => 0,
-  onWatchUpdate: () => {},
-  recentLimitErrorCount: () => 0,
   drain: () => {},
   beginStop: () => {},
   stop: () => Promise.resolve()
@@ -150,10 +143,12 @@ export async function openClientPorts(
   return {
     url: port === undefined ? '' : urlOf(settings, port),
     redisUrl: redisPort === undefined ? undefined : urlOf(settings, redisPort).replace('http', 'redis'),
-    namedClients: () => redis.namedClients(),
-    killClients: (target, position) => redis.killClients(target, position),
-    onWatchUpdate: (body) => http.onWatchUpdate(body),
-    recentLimitErrorCount: () => redis.counts.limitErrors.countRecent(performance.now()),
+    forNode: {
+      namedClients: () => redis.namedClients(),
+      killClients: (target, position) => redis.killClients(target, position),
+      onWatchUpdate: (body) => http.onWatchUpdate(body),
+      recentLimitErrorCount: () => redis.counts.limitErrors.countRecent(performance.now())
+    },
     drain: () => {
       isDraining = true
       http.drainFor(CLOSE_CONNECTIONS_MS)

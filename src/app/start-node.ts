@@ -19,7 +19,7 @@ import { NodeDriver, GracefulShutdown, SHUTDOWN_CHECK_MS } from '../node/index.j
 import type { NodePorts } from '../node/index.js'
 import { EffectRunner, computeMemoryBudgets, buildNodeTuning, MEMORY_BUDGETS } from '../ports/index.js'
 import type { MemoryGauge, NodeApi, NodeInput, NodeOrigin } from '../ports/index.js'
-import { createScheduler, nowMs, wallClock } from '../runtime/index.js'
+import { LoopScheduler, nowMs, wallClock } from '../runtime/index.js'
 import { openClientPorts } from './client-ports.js'
 import type { ClientPorts, Undo } from './client-ports.js'
 import { openDataDirectory, checkNoStoredReplicas } from './data-directory.js'
@@ -204,7 +204,7 @@ async function open(
     invite,
     origin
   })
-  const scheduler = createScheduler(() => {
+  const scheduler = new LoopScheduler(() => {
     driver?.turn(nowMs())
   }, acceptedCount)
   const programWorker = new ProgramThread({
@@ -229,22 +229,10 @@ async function open(
     departure.abort()
     ends.onDeparted()
   }
-  const { namedClients, killClients, onWatchUpdate, recentLimitErrorCount } = clients
   const started: NodeDriver = new NodeDriver(
     options,
     boot,
-    {
-      ...ports,
-      ...ends,
-      onDeparted,
-      scripts,
-      programWorker,
-      memory: settings.memory,
-      namedClients,
-      killClients,
-      onWatchUpdate,
-      recentLimitErrorCount
-    },
+    { ...ports, ...ends, ...clients.forNode, onDeparted, scripts, programWorker, memory: settings.memory },
     nowMs()
   )
   driver = started
@@ -293,7 +281,7 @@ const needsPeers = ({ map }: DataDirectory['boot'], origin: NodeOrigin): boolean
  * afterwards.
  */
 const holdingTurns =
-  (scheduler: ReturnType<typeof createScheduler>, log: Logger) =>
+  (scheduler: LoopScheduler, log: Logger) =>
   (isAway: boolean): void => {
     if (isAway)
       log.warn('there was no disk space for a write, or a table was corrected: the database is being reopened')

@@ -31,7 +31,12 @@ export class LoopScheduler implements Scheduler {
   /** Whether an iteration of the node's main loop was requested while the loop was suspended by `hold`. */
   #isTurnDue = false
 
-  constructor(turn: () => void, acceptedCount: () => number) {
+  /**
+   * @param turn runs whenever it is requested or due. If it throws, that is a bug, and the process exits as with any
+   * uncaught error
+   * @param acceptedCount how many connections have been accepted so far. A turn waits briefly while that grows
+   */
+  constructor(turn: () => void, acceptedCount = (): number => 0) {
     this.#turn = turn
     this.#accepts = new ConnectionAcceptPrioritizer(acceptedCount, nowMs)
   }
@@ -104,13 +109,4 @@ export class LoopScheduler implements Scheduler {
       Math.min(delayMs, TIMEOUT_DELAY_MS_MAX)
     )
   }
-}
-
-/**
- * Runs `turn` whenever it is requested or due. If `turn` throws, that is a bug, and the process exits as with any
- * uncaught error.
- * @param acceptedCount how many connections have been accepted so far. A turn waits briefly while that grows
- */
-export function createScheduler(turn: () => void, acceptedCount = (): number => 0): LoopScheduler {
-  return new LoopScheduler(turn, acceptedCount)
 }

@@ -1,4 +1,4 @@
-import { createScheduler, nowMs } from '../../src/runtime/index.js'
+import { LoopScheduler, nowMs } from '../../src/runtime/index.js'
 import { expect, suite } from '../harness.js'
 import { nextTurn, pause } from '../waiting.js'
 
@@ -19,7 +19,7 @@ function timersSet(action: () => void): number[] {
 }
 
 interface Counting {
-  readonly scheduler: ReturnType<typeof createScheduler>
+  readonly scheduler: LoopScheduler
   /** The time of each call of the scheduler's callback (a turn) so far, in ms. */
   readonly turnsMs: readonly number[]
   /** Waits until the scheduler has called its callback `count` times. Resolves with the time of that call. */
@@ -29,7 +29,7 @@ interface Counting {
 function counting(): Counting {
   const turnsMs: number[] = []
   let reached: () => void = () => {}
-  const scheduler = createScheduler(() => {
+  const scheduler = new LoopScheduler(() => {
     turnsMs.push(nowMs())
     reached()
   })
@@ -66,7 +66,7 @@ suite('scheduler', ({ test }) => {
   test('a turn can request the next one, and input is read in between', async () => {
     let turns = 0
     const order: string[] = []
-    const scheduler = createScheduler(() => {
+    const scheduler = new LoopScheduler(() => {
       order.push('turn')
       if (++turns < 3) scheduler.requestTurn()
     })
@@ -81,7 +81,7 @@ suite('scheduler', ({ test }) => {
 
   test('after a connection was accepted, the turn runs one pass later', async () => {
     let turns = 0
-    const scheduler = createScheduler(
+    const scheduler = new LoopScheduler(
       () => {
         turns++
       },

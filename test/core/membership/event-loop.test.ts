@@ -3,7 +3,7 @@ import type { Multiaddr } from '../../../src/base/index.js'
 import { Membership, defaultMembershipOptions } from '../../../src/core/membership/index.js'
 import type { MembershipEvent } from '../../../src/core/membership/index.js'
 import type { NodeOrigin } from '../../../src/ports/index.js'
-import { createScheduler, nowMs } from '../../../src/runtime/index.js'
+import { LoopScheduler, nowMs } from '../../../src/runtime/index.js'
 import { decodeMembershipFrame } from '../../../protocols/membership/index.js'
 import { World } from '../../../sim/world/world.js'
 import { suite, expect } from '../../harness.js'
@@ -17,7 +17,7 @@ import { addressOf, peerOf, probe, record, signaturesOf } from './records.js'
 class EventLoopNode {
   readonly core: Membership
   readonly events: MembershipEvent[] = []
-  readonly scheduler = createScheduler(() => {
+  readonly scheduler = new LoopScheduler(() => {
     this.#turn()
   })
   pings = 0
