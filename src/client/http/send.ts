@@ -100,7 +100,10 @@ export function validateCertificate({ cert, key }: ClientCertificate): string | 
   }
 }
 
-function moduleSender(tls: { readonly cert?: string; readonly key?: string; readonly ca?: string }): Sender {
+/** Sends with node:http and node:https, over connections that it keeps open. */
+export function moduleSender(
+  tls: Partial<Record<'cert' | 'key' | 'ca', string> & { rejectUnauthorized: boolean }>
+): Sender {
   const agents: { 'node:http'?: Agent; 'node:https'?: Agent } = {}
   return {
     send: (url, { method, path, headers, body }, signal) =>

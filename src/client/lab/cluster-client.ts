@@ -1,7 +1,5 @@
-import { Agent, request } from 'node:http'
-import { Agent as TlsAgent, request as tlsRequest } from 'node:https'
 import { text } from 'node:stream/consumers'
-import { parseError, isObject, parseObject } from '../http/index.js'
+import { parseError, isObject, parseObject, moduleSender } from '../http/index.js'
 import type { WriteOutcome } from './history-verifier.js'
 
 /**
@@ -45,12 +43,11 @@ type Reply = { readonly status: number; readonly body: string } | 'unsent' | 'un
 /** A minimal HTTP client. The library's retries and failover would hide the responses that have to be verified. */
 export class HttpClusterClient implements ClusterClient {
   readonly #endpointOf: (node: string) => Promise<NodeEndpoint | undefined>
-  readonly #agent = new Agent({ keepAlive: true })
   /**
    * Skips certificate verification: the peer is our own child process on this machine, and its certificate need not
    * name the local address.
    */
-  readonly #tlsAgent = new TlsAgent({ keepAlive: true, rejectUnauthorized: false })
+  readonly #sender = moduleSender({ rejectUnauthorized: false })
   #isClosed = false
 
   /** @param endpointOf resolves to undefined if the node is unavailable; must not reject */
@@ -96,8 +93,7 @@ export class HttpClusterClient implements ClusterClient {
 
   close(): void {
     this.#isClosed = true
-    this.#agent.destroy()
-    this.#tlsAgent.destroy()
+    this.#sender.close()
   }
 
   #batch(node: string, op: 'get' | 'delete', keys: readonly string[]): Promise<Reply> {
@@ -111,42 +107,17 @@ export class HttpClusterClient implements ClusterClient {
   async #request(node: string, method: 'GET' | 'POST' | 'DELETE', path: string, json?: object): Promise<Reply> {
     const endpoint = await this.#endpointOf(node)
     if (endpoint === undefined || this.#isClosed) return 'unsent'
-    const isTls = endpoint.url.startsWith('https:')
-    return await new Promise((resolve) => {
-      let isConnected = false
-      const sent = (isTls ? tlsRequest : request)(
-        `${endpoint.url}${path}timeout=${DEADLINE_MS}`,
-        {
-          method,
-          headers: {
-            authorization: `Bearer ${endpoint.token}`,
-            ...(json === undefined ? {} : { 'content-type': 'application/json' })
-          },
-          agent: isTls ? this.#tlsAgent : this.#agent,
-          signal: AbortSignal.timeout(SILENCE_MS)
-        },
-        (response) => {
-          text(response).then(
-            (body) => {
-              resolve({ status: response.statusCode ?? 0, body })
-            },
-            () => {
-              resolve('unresponsive')
-            }
-          )
-        }
-      )
-      sent.on('socket', (socket) => {
-        if (socket.connecting)
-          socket.once('connect', () => {
-            isConnected = true
-          })
-        else isConnected = true
-      })
-      sent.on('error', () => {
-        resolve(isConnected ? 'unresponsive' : 'unsent')
-      })
-      sent.end(json === undefined ? undefined : JSON.stringify(json))
-    })
+    const request = {
+      method,
+      path: `${path}timeout=${DEADLINE_MS}`,
+      headers: { authorization: `Bearer ${endpoint.token}`, ...(json && { 'content-type': 'application/json' }) },
+      body: json && JSON.stringify(json)
+    }
+    try {
+      const { status, body } = await this.#sender.send(endpoint.url, request, AbortSignal.timeout(SILENCE_MS))
+      return { status, body: await text(body) }
+    } catch (error) {
+      return isObject(error) && error['outcome'] === 'unchanged' ? 'unsent' : 'unresponsive'
+    }
   }
 }
