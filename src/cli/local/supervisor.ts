@@ -51,22 +51,22 @@ export const HOLDER_EVERY_MS = 500
 interface Run {
   readonly node: LocalNode
   log: LogFile
-  child: Child | undefined
+  child?: Child | undefined
   state: 'starting' | 'listening' | 'ready' | 'stopped'
-  http: string | undefined
-  lastError: string | undefined
+  http?: string | undefined
+  lastError?: string | undefined
   /**
    * Set when the fault lab kills the node, until its next process starts. `restarting`: start it again as soon as the
    * killed process has exited.
    */
-  lab: 'killed' | 'restarting' | undefined
+  lab?: 'killed' | 'restarting' | undefined
   /**
    * Why the node's process exited unexpectedly. `holder` is the PID of a process that a user has started in its place.
    * Both apply only while the node is stopped.
    */
-  failure: string | undefined
-  holder: number | undefined
-  holderTimer: Timer | undefined
+  failure?: string | undefined
+  holder?: number | undefined
+  holderTimer?: Timer | undefined
 }
 
 /**
@@ -88,18 +88,7 @@ export class Supervisor implements Processes {
     this.#ended = new Promise((resolve) => {
       this.#end = resolve
     })
-    this.#runs = nodes.map((node) => ({
-      node,
-      log: io.openLog(node),
-      child: undefined,
-      state: 'starting',
-      http: undefined,
-      lastError: undefined,
-      lab: undefined,
-      failure: undefined,
-      holder: undefined,
-      holderTimer: undefined
-    }))
+    this.#runs = nodes.map((node) => ({ node, log: io.openLog(node), state: 'starting' }))
   }
 
   /**
