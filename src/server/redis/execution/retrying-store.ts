@@ -99,31 +99,19 @@ export class RetryingStore {
   }
 
   scan(request: ScanRequest, callback: (reply: ScanResponse) => void): void {
-    this.#call((requested, options, onResult) => this.#node.store.scan(requested, options, onResult), request, callback)
+    this.#call((...given) => this.#node.store.scan(...given), request, callback)
   }
 
   clear(request: ClearRequest, callback: (reply: ClearResponse) => void): void {
-    this.#call(
-      (requested, options, onResult) => this.#node.store.clear(requested, options, onResult),
-      request,
-      callback
-    )
+    this.#call((...given) => this.#node.store.clear(...given), request, callback)
   }
 
   count(database: number, callback: (reply: CountResponse) => void): void {
-    this.#call(
-      (requested, options, onResult) => this.#node.store.count(requested, options, onResult),
-      database,
-      callback
-    )
+    this.#call((...given) => this.#node.store.count(...given), database, callback)
   }
 
   changeScripts(change: ScriptChange, callback: (reply: ScriptChangeResponse) => void): void {
-    this.#call(
-      (requested, options, onResult) => this.#node.changeScripts(requested, options, onResult),
-      change,
-      callback
-    )
+    this.#call((...given) => this.#node.changeScripts(...given), change, callback)
   }
 
   readonly #write: Send<WriteOperation, KvResponse> = (operation, options, callback) =>
