@@ -1,10 +1,10 @@
-import { readdirSync, readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { toNodeName } from '../../src/base/index.js'
 import { nodeSettings, parseConfig, SETTINGS, standaloneSettings } from '../../src/config/index.js'
 import type { SettingKey } from '../../src/config/settings.js'
 import { TUNING } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
+import { readSources } from '../architecture/sources.js'
 
 /** For each setting, a valid value that differs from its default. */
 const SAMPLES: Readonly<Record<SettingKey, unknown>> = {
@@ -68,9 +68,9 @@ function settingsWith(...keys: readonly string[]): Readonly<Record<string, unkno
 const codeOf = (source: string): string => source.replace(/^import .*|'(?:\\.|[^'\\\n])*'|\/\*[^]*?\*\/|\/\/.*/gm, '')
 
 /** The code of the product, except the files that only declare or parse settings. */
-const READERS = readdirSync('src', { recursive: true, encoding: 'utf8' })
-  .filter((path) => path.endsWith('.ts') && !/^(config|embedded|ports)\b/.test(path))
-  .map((path) => codeOf(readFileSync(`src/${path}`, 'utf8')))
+const READERS = [...readSources()]
+  .filter(([path]) => /^src\/(?!config\/|embedded\/|ports\/).*\.ts$/.test(path))
+  .map(([, source]) => codeOf(source))
 
 const isRead = (name: string, codes = READERS): boolean => codes.some((code) => new RegExp(`\\b${name}\\b`).test(code))
 
