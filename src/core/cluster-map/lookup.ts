@@ -1,4 +1,4 @@
-import { assert } from '../../base/index.js'
+import { assert, SYSTEM_PARTITION } from '../../base/index.js'
 import type { Bucket, MemberId, NodeName, PartitionId, PeerId } from '../../base/index.js'
 import type { ClusterMap, MapMember, MapPartition } from '../../../protocols/cluster/index.js'
 
@@ -51,6 +51,10 @@ const bucketsOf = indexed((partitions: readonly MapPartition[]): readonly Placed
 
 /** The member with this id, or undefined if the map has no such member. */
 export const memberById = (map: ClusterMap, id: MemberId): MapMember | undefined => membersOf(map.members).byId.get(id)
+
+/** A member's name for messages to operators, also if the map no longer has the member. */
+export const memberName = (map: ClusterMap | undefined, id: MemberId): string =>
+  (map && memberById(map, id)?.name) ?? `member ${id}`
 
 /** The member with this name, or undefined if the map has no such member. */
 export const memberByName = (map: ClusterMap, name: NodeName): MapMember | undefined =>
@@ -109,3 +113,16 @@ export const isRevoked = (map: ClusterMap | undefined, peer: PeerId): boolean =>
 /** The members on which the map places a replica, the voters of the system partition first. */
 export const holdersOf = (map: ClusterMap): ReadonlySet<MemberId> =>
   new Set([...map.systemVoters, ...map.partitions.flatMap(({ replicas }) => replicas)])
+
+/** A Raft group and its desired replicas. */
+export type Group = Pick<MapPartition, 'id' | 'replicas'>
+
+/** All Raft groups, the system partition first. */
+export const groupsOf = (map: ClusterMap): Group[] => [
+  { id: SYSTEM_PARTITION, replicas: map.systemVoters },
+  ...map.partitions
+]
+
+/** The desired replicas of any Raft group. Undefined if the map has no such partition. */
+export const desiredReplicasOf = (map: ClusterMap, id: PartitionId): readonly MemberId[] | undefined =>
+  id === SYSTEM_PARTITION ? map.systemVoters : partitionById(map, id)?.replicas

@@ -18,7 +18,15 @@ import {
 } from '../../../protocols/cluster/index.js'
 import { applyAdmissionCommand, withInviteUsed } from './admission-commands.js'
 import { isSameList } from './group-roles.js'
-import { findPartition, isRevoked, clusterVersionOf, memberById, memberByName, memberByPeer } from './lookup.js'
+import {
+  findPartition,
+  holdersOf,
+  isRevoked,
+  clusterVersionOf,
+  memberById,
+  memberByName,
+  memberByPeer
+} from './lookup.js'
 import { applyLose, applyRecover, replacedPlan } from './lost-members.js'
 import { changed, reject, unchanged, type MapStep } from './map-step.js'
 import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember, zonesOf } from './member-steps.js'
@@ -111,7 +119,7 @@ function applyBind(map: ClusterMap, binding: Binding): MapStep {
   const { name, peer } = binding
   const member = memberByName(map, name)
   if (member === undefined) return reject(map, 'configuration_differs', `the cluster has no member named ${name}`)
-  if (member.peer === peer) return { map, outcome: 'unchanged' }
+  if (member.peer === peer) return unchanged(map)
   if (member.peer !== undefined) return reject(map, 'name_taken', `${name} is the name of peer ${member.peer}`)
   const other = memberByPeer(map, peer)
   if (other !== undefined) return reject(map, 'name_taken', `peer ${peer} is member ${other.name} already`)
@@ -159,15 +167,11 @@ function applyPlace(
   from: readonly MemberId[],
   to: readonly MemberId[]
 ): MapStep {
-  const position = partition === SYSTEM_PARTITION ? undefined : findPartition(map, partition)?.position
-  const present =
-    partition === SYSTEM_PARTITION
-      ? map.systemVoters
-      : position === undefined
-        ? undefined
-        : map.partitions[position]?.replicas
+  const placed = findPartition(map, partition)
+  const position = placed?.position
+  const present = partition === SYSTEM_PARTITION ? map.systemVoters : placed?.replicas
   if (present === undefined) return reject(map, 'outdated', `there is no partition ${partition}`)
-  if (isSameList(present, to)) return { map, outcome: 'unchanged' }
+  if (isSameList(present, to)) return unchanged(map)
   if (!isSameList(present, from))
     return reject(map, 'outdated', `the desired replicas of partition ${partition} have changed`)
   if (position !== undefined && isMerging(map, position))
@@ -241,7 +245,7 @@ function applyReplace(map: ClusterMap, { member: id, by }: MapCommand & { readon
 function applyStay(map: ClusterMap, id: MemberId): MapStep {
   const member = memberById(map, id)
   if (member === undefined) return reject(map, 'unknown_member', `the cluster has no member ${id}`)
-  if (!member.leaving) return { map, outcome: 'unchanged' }
+  if (!member.leaving) return unchanged(map)
   if (member.peer !== undefined && isRevoked(map, member.peer))
     return reject(map, 'revoked', `${member.name} was revoked, which cannot be undone`)
   return withMember(map, stayingMember(member))
@@ -249,12 +253,8 @@ function applyStay(map: ClusterMap, id: MemberId): MapStep {
 
 function applyRemove(map: ClusterMap, id: MemberId): MapStep {
   const member = memberById(map, id)
-  if (member === undefined) return { map, outcome: 'unchanged' }
+  if (member === undefined) return unchanged(map)
   if (!member.leaving) return reject(map, 'outdated', `${member.name} is not leaving`)
-  if (isSystemVoter(map, id) || map.partitions.some(({ replicas }) => replicas.includes(id))) {
-    return reject(map, 'outdated', `the map still places replicas on ${member.name}`)
-  }
+  if (holdersOf(map).has(id)) return reject(map, 'outdated', `the map still places replicas on ${member.name}`)
   return changed(map, { members: map.members.filter((each) => each !== member) })
 }
-
-export const isSystemVoter = (map: ClusterMap, member: MemberId): boolean => map.systemVoters.includes(member)

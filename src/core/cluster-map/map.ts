@@ -10,7 +10,7 @@ import {
   type NodeName,
   type PeerId
 } from '../../base/index.js'
-import { rolesOf } from './group-roles.js'
+import { rolesOf, SAFE_VOTER_COUNT } from './group-roles.js'
 import { zonesOf, type GivenZones } from './member-steps.js'
 import {
   PLACED_BY_FILE,
@@ -109,9 +109,6 @@ export function createInitialMap(plan: BootstrapPlan): ClusterMap {
 }
 
 const memberIdAt = (position: number): MemberId => toMemberId(position + 1)
-
-/** The smallest number of voters that tolerates the loss of one. */
-const SAFE_VOTER_COUNT = 3
 
 /**
  * Chooses the first voters of the system partition. There are as many voters as possible, up to five, and their number

@@ -12,7 +12,7 @@ import type {
   SettingName,
   SettingRequest
 } from '../../../protocols/cluster/index.js'
-import { memberById } from './lookup.js'
+import { memberName } from './lookup.js'
 import { desiredShapeOf } from './plan-commands.js'
 
 /**
@@ -78,7 +78,7 @@ export function valuesOf(shape: NamedShape): SettingValues {
 export const namedShapeOf = (map: ClusterMap, shape: ClusterShape = desiredShapeOf(map)): NamedShape => ({
   ...shape,
   ...(map.hasAutoPartitions === true ? { partitionCount: 'auto' } : {}),
-  groups: shape.groups.map((group) => group.map((id) => memberById(map, id)?.name ?? `member ${id}`))
+  groups: shape.groups.map((group) => group.map((id) => memberName(map, id)))
 })
 
 /** The partition count and replica placement that a configuration file specifies. */

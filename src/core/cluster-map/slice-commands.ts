@@ -6,6 +6,7 @@ import type { PlacedPartition } from './lookup.js'
 import { changed, reject, unchanged } from './map-step.js'
 import type { MapStep } from './map-step.js'
 import { hasSameReplicas, rolesOf } from './group-roles.js'
+import { runningPlan } from './plan-commands.js'
 
 /**
  * The commands that change the cluster map to split partitions, or to merge a partition into its left neighbour (the
@@ -42,7 +43,7 @@ export const isMerging = (map: ClusterMap, position: number): boolean =>
  * by an entry in the log of the old partition.
  */
 export function applySplit(map: ClusterMap, partitionCount: number): MapStep {
-  if (!isRunning(map)) return reject(map, 'outdated', 'partitions are only split while a plan runs')
+  if (runningPlan(map) === undefined) return reject(map, 'outdated', 'partitions are only split while a plan runs')
   if (map.partitions.some(({ merge }) => merge !== undefined))
     return reject(map, 'outdated', 'partitions are being merged')
   const sizeMax = BUCKET_COUNT / partitionCount
@@ -72,7 +73,7 @@ export function applySeal(map: ClusterMap, id: PartitionId): MapStep {
   const partition = findPartition(map, id)
   if (partition === undefined) return reject(map, 'outdated', `there is no partition ${id}`)
   if (partition.merge !== undefined) return unchanged(map)
-  if (!isRunning(map)) return reject(map, 'outdated', 'partitions are only merged while a plan runs')
+  if (runningPlan(map) === undefined) return reject(map, 'outdated', 'partitions are only merged while a plan runs')
   const left = mergeTarget(map, partition)
   if (left === undefined || isMerging(map, partition.position - 1) || isMerging(map, partition.position))
     return reject(map, 'outdated', `partition ${id} has no neighbour to be merged into now`)
@@ -114,9 +115,6 @@ export function applyMerged(map: ClusterMap, id: PartitionId, epoch: Epoch): Map
   partitions[partition.position - 1] = { ...left, range: { first: left.range.first, last: partition.range.last } }
   return changed(map, { partitions })
 }
-
-const isRunning = ({ plan }: ClusterMap): boolean =>
-  plan !== undefined && (plan.state === 'running' || plan.state === 'cancelling')
 
 function changePartition(map: ClusterMap, position: number, change: Partial<MapPartition>): MapStep {
   return changed(map, {

@@ -1,7 +1,6 @@
 import { newestMark, toEpoch } from '../../base/index.js'
 import type { BatchNumber, ClusterId, Epoch, MemberId, Multiaddr, NodeName, PeerId } from '../../base/index.js'
 import {
-  findMapError,
   isClosed,
   isRevoked,
   clusterVersionOf,
@@ -13,7 +12,7 @@ import {
 import type { BootstrapSetup } from '../../core/cluster-map/index.js'
 import { mapKey, withChecksum } from '../../core/disk-format/index.js'
 import { promiseMsOf } from '../../core/replication/index.js'
-import { encodeClusterFrame, encodeClusterMap } from '../../../protocols/cluster/index.js'
+import { encodeClusterFrame, encodeClusterMap, validateClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, ClusterMessage, MapCommand, RejectionCode } from '../../../protocols/cluster/index.js'
 import { CLUSTER_VERSION_KNOWN } from '../../../protocols/kv/index.js'
 import type { NodeOptions } from '../../ports/index.js'
@@ -390,7 +389,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
           return
         if (this.#clusterId === undefined)
           this.bootstrapper.step({ kind: 'map', peer: from, name, map: message.map }, this.#nowMs)
-        else if (isAccepted && this.#trusts(from) && findMapError(message.map) === undefined)
+        else if (isAccepted && this.#trusts(from) && validateClusterMap(message.map) === undefined)
           this.takeMap(message.map, undefined)
         return
       case 'map-changes':

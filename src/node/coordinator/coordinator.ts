@@ -1,9 +1,10 @@
 import { SYSTEM_PARTITION } from '../../base/index.js'
 import type { Epoch, MemberId, PartitionId, PartitionSetting } from '../../base/index.js'
 import {
+  groupsOf,
   hasSameReplicas,
+  holdersOf,
   isInConfiguredGroup,
-  isSystemVoter,
   memberById,
   partitionCountFor,
   preferredZoneOf,
@@ -13,6 +14,7 @@ import {
   stayingMembers,
   zonesIn
 } from '../../core/cluster-map/index.js'
+import type { Group } from '../../core/cluster-map/index.js'
 import { chooseVoters } from '../../core/placement/index.js'
 import { MAP_MEMBER_COUNT_MAX, PLACED_BY_FILE, SYSTEM_VOTER_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, GroupPlacement, MapCommand, PlanView } from '../../../protocols/cluster/index.js'
@@ -25,8 +27,7 @@ import { ReplicaPlacer } from './replica-placer.js'
 import type { UnusableReplica } from './replica-placer.js'
 import { FullDiskTracker } from './full-disk-tracker.js'
 import { HandoverPolicy } from './handover-policy.js'
-import { groupsOf, countUnderReplicated } from './under-replication.js'
-import type { Group } from './under-replication.js'
+import { countUnderReplicated } from './under-replication.js'
 import { MasterReportStore } from './master-report-store.js'
 import type { ReportedPlacement } from './master-report-store.js'
 import { ReplacementPolicy } from './replacements.js'
@@ -328,7 +329,7 @@ export class Coordinator {
   #removeLongGone(map: ClusterMap, nowMs: number): MapCommand[] {
     const surplus = Math.min(REMOVALS_MAX, stayingMembers(map).length - CLEANUP_MEMBER_COUNT)
     if (surplus <= 0) return []
-    const holders = new Set([...map.systemVoters, ...map.partitions.flatMap(({ replicas }) => replicas)])
+    const holders = holdersOf(map)
     const gone = this.#availability
       .missing(map, nowMs)
       .filter(
@@ -442,11 +443,7 @@ export class Coordinator {
 
   /** Whether any desired placement contains the member, or will contain it at the end of a plan. */
   #isDesired(map: ClusterMap, member: MemberId): boolean {
-    return (
-      isSystemVoter(map, member) ||
-      isInConfiguredGroup(map, member) ||
-      map.partitions.some(({ replicas }) => replicas.includes(member))
-    )
+    return holdersOf(map).has(member) || isInConfiguredGroup(map, member)
   }
 
   /**

@@ -1,6 +1,7 @@
 import { SYSTEM_PARTITION } from '../../base/index.js'
 import type { Generation, MemberId, PartitionId } from '../../base/index.js'
-import { memberById, rolesOf, SAFE_VOTER_COUNT, stayingMembers } from '../../core/cluster-map/index.js'
+import { groupsOf, memberById, rolesOf, SAFE_VOTER_COUNT, stayingMembers } from '../../core/cluster-map/index.js'
+import type { Group } from '../../core/cluster-map/index.js'
 import { quorumOf } from '../../core/replication/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
@@ -9,8 +10,6 @@ import type { AvailabilityTracker } from '../peers/availability-tracker.js'
 import type { MemberHealth } from '../peers/member-health.js'
 import type { FullDiskTracker } from './full-disk-tracker.js'
 import type { MasterReportStore } from './master-report-store.js'
-import { groupsOf } from './under-replication.js'
-import type { Group } from './under-replication.js'
 
 /**
  * No handover begins for this many ms after a member has begun to stop. The other members may be told to stop right

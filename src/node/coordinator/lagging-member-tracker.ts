@@ -1,5 +1,5 @@
 import type { MemberId } from '../../base/index.js'
-import { memberById } from '../../core/cluster-map/index.js'
+import { memberName } from '../../core/cluster-map/index.js'
 import type { ClusterMap, MapPartition } from '../../../protocols/cluster/index.js'
 import type { MasterReportStore } from './master-report-store.js'
 
@@ -67,7 +67,7 @@ export class LaggingMemberTracker {
     const isBehind = [...silent, ...unavailable, ...unusable].includes(member)
     const isFull = full.includes(member) || (isBehind && this.#full.has(member))
     if (!isFull && !isBehind) return undefined
-    const name = memberById(map, member)?.name ?? `member ${member}`
+    const name = memberName(map, member)
     if (isFull) return `the disk of ${name} is nearly full`
     const position = map.partitions.findIndex((partition) => partition.id === id)
     return unusable.includes(member)

@@ -1,9 +1,9 @@
-import { SYSTEM_PARTITION } from '../../base/index.js'
 import type { MemberId, PartitionId, PeerId } from '../../base/index.js'
 import {
+  groupsOf,
   isInConfiguredGroup,
-  memberById,
   memberByPeer,
+  memberName,
   placedByFileText,
   rolesOf,
   stayingMembers
@@ -151,7 +151,7 @@ export class MapChangeValidator {
    */
   validateLeave(map: ClusterMap, member: MemberId): string | undefined {
     const { isPresent } = this.#availability
-    const name = memberById(map, member)?.name ?? `member ${member}`
+    const name = memberName(map, member)
     if (!isPresent(member)) {
       const stuck = map.partitions.find(
         (partition) => this.#reports.votersOf(partition).includes(member) && this.isWithoutQuorum(partition)
@@ -195,22 +195,20 @@ export class MapChangeValidator {
     if (member === undefined) return undefined
     // Check the voters that the cluster map prescribes as well as the current ones: a master may be promoting the
     // member to voter at this moment.
-    const groups = [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions].flatMap(
-      ({ id, replicas }, at) => {
-        const report = this.#reports.of(id)
-        // Whether another voter cannot count towards the quorum: it is not running, or its master reports it as
-        // unavailable.
-        const isAbsent = (voter: MemberId): boolean =>
-          voter !== member.id && (!isRunning(voter, id) || report?.unavailable?.includes(voter) === true)
-        const present = at === 0 ? (report?.voters ?? []) : this.#reports.votersOf(map.partitions[at - 1]!)
-        const configurations = [present, rolesOf(replicas).voters]
-        // Between one voter and several, a group has two and needs both. Only a running member can become one of them.
-        const passesTwo = configurations.some(({ length }) => length === 1) && isRunning(member.id, id)
-        return configurations
-          .filter((voters) => voters.includes(member.id))
-          .map((voters) => ({ at, voters, absent: voters.filter(isAbsent), passesTwo }))
-      }
-    )
+    const groups = groupsOf(map).flatMap(({ id, replicas }, at) => {
+      const report = this.#reports.of(id)
+      // Whether another voter cannot count towards the quorum: it is not running, or its master reports it as
+      // unavailable.
+      const isAbsent = (voter: MemberId): boolean =>
+        voter !== member.id && (!isRunning(voter, id) || report?.unavailable?.includes(voter) === true)
+      const present = at === 0 ? (report?.voters ?? []) : this.#reports.votersOf(map.partitions[at - 1]!)
+      const configurations = [present, rolesOf(replicas).voters]
+      // Between one voter and several, a group has two and needs both. Only a running member can become one of them.
+      const passesTwo = configurations.some(({ length }) => length === 1) && isRunning(member.id, id)
+      return configurations
+        .filter((voters) => voters.includes(member.id))
+        .map((voters) => ({ at, voters, absent: voters.filter(isAbsent), passesTwo }))
+    })
     const nameOf = (at: number): string => (at === 0 ? 'the cluster map' : `partition ${at - 1}`)
     const stuck = groups.find(({ voters, absent }) => 2 * (voters.length - 1 - absent.length) <= voters.length)
     if (stuck === undefined) {

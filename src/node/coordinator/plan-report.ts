@@ -1,12 +1,11 @@
 import type { MemberId } from '../../base/index.js'
-import { memberById, UNTAGGED_WARNING } from '../../core/cluster-map/index.js'
+import { memberName, UNTAGGED_WARNING } from '../../core/cluster-map/index.js'
 import type { ClusterMap, PlanView } from '../../../protocols/cluster/index.js'
 import type { PlanReport } from '../../ports/index.js'
 
 /** A plan as operators see it, with members identified by name. */
 export function planReport(view: PlanView, map: ClusterMap): PlanReport {
-  const namesOf = (members: readonly MemberId[]): string[] =>
-    members.map((member) => memberById(map, member)?.name ?? `member ${member}`)
+  const namesOf = (members: readonly MemberId[]): string[] => members.map((member) => memberName(map, member))
   const { state, from, to, now, stages, waitingFor, reason, left } = view
   return {
     state,

@@ -1,6 +1,7 @@
 import { SYSTEM_PARTITION, toTerm } from '../../base/index.js'
 import type { Epoch, MemberId, PartitionId } from '../../base/index.js'
 import {
+  desiredReplicasOf,
   hasSameRoles,
   isMergedAway,
   isMerging,
@@ -192,7 +193,7 @@ export class PlacementReconciler {
         this.#progress.delete(partition)
         this.#unusableTimes.delete(partition)
       }
-      const desired = partition === SYSTEM_PARTITION ? map.systemVoters : partitionById(map, partition)?.replicas
+      const desired = desiredReplicasOf(map, partition)
       if (desired === undefined || (replica.failure !== undefined && !replica.isDamaged)) continue
       this.#removals.follow(replica, desired)
       const isDesired = desired.includes(self) || replica.isMaster

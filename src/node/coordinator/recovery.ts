@@ -1,6 +1,6 @@
 import { SYSTEM_PARTITION, toEpoch, toTerm } from '../../base/index.js'
 import type { Epoch, MemberId, Prng } from '../../base/index.js'
-import { memberById, remainingMembers } from '../../core/cluster-map/index.js'
+import { memberName, remainingMembers } from '../../core/cluster-map/index.js'
 import type { ClusterMap, GroupReplica, MapCommand } from '../../../protocols/cluster/index.js'
 import type { GroupView } from '../../core/replication/index.js'
 import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
@@ -175,8 +175,7 @@ export class QuorumRecovery {
    */
   validate(map: ClusterMap, { lost }: Pick<Recover, 'lost'>): string | undefined {
     const { cluster, health } = this.#node
-    const names = (members: readonly MemberId[]): string =>
-      members.map((member) => memberById(map, member)?.name ?? `member ${member}`).join(', ')
+    const names = (members: readonly MemberId[]): string => members.map((member) => memberName(map, member)).join(', ')
     const running = lost.filter((member) => health.isPresent(member) && health.isRunning(member))
     if (running.length > 0) return `${names(running)} ${running.length > 1 ? 'are' : 'is'} not lost, but running`
     if (cluster.mayLackNewerMap)

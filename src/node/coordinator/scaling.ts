@@ -1,6 +1,8 @@
 import { Backoff, BUCKET_COUNT, exponentialDelays, SYSTEM_PARTITION } from '../../base/index.js'
 import type { Epoch, MemberId, PartitionId } from '../../base/index.js'
 import {
+  isSameList,
+  memberName,
   slowsUntaggedTransactions,
   bucketCountOf,
   desiredShapeOf,
@@ -350,7 +352,7 @@ export class ScalePlanExecutor {
       if (plan.state === 'running' && isThirdAwaited && target.length < Math.min(placed.length, SAFE_VOTER_COUNT)) {
         progress.waitingFor = `${placed
           .filter((member) => !target.includes(member))
-          .map((member) => nameOf(map, member))
+          .map((member) => memberName(map, member))
           .join(', ')} cannot be reached, and no other member can take over`
         continue
       }
@@ -359,7 +361,7 @@ export class ScalePlanExecutor {
       // and the cluster map would change hundreds of times a second (simulator, --scaling 4).
       const infeasible = infeasibleMemberOf(target)
       if (infeasible !== undefined) {
-        progress.waitingFor = `${nameOf(map, infeasible)} can take no replica: its disk is nearly full or cannot be read, or a master does not hear from it`
+        progress.waitingFor = `${memberName(map, infeasible)} can take no replica: its disk is nearly full or cannot be read, or a master does not hear from it`
         continue
       }
       if (misplaced.length > 0) {
@@ -480,11 +482,11 @@ export class ScalePlanExecutor {
   ): string | undefined {
     for (const member of members) {
       if (!this.#isAwaited(map, plan, member, nowMs)) continue
-      if (!this.#parts.availability.isPresent(member)) return `${nameOf(map, member)} cannot be reached`
+      if (!this.#parts.availability.isPresent(member)) return `${memberName(map, member)} cannot be reached`
       // Wait for a replica that is still being copied only if the scaling plan is running. A plan that is being
       // cancelled does not wait, because the copy may never complete.
       if (plan.state === 'running' && this.#parts.reports.of(partition.id)?.incomplete?.includes(member) === true)
-        return `${nameOf(map, member)} does not have all data of partition ${map.partitions.findIndex(({ id }) => id === partition.id)} yet`
+        return `${memberName(map, member)} does not have all data of partition ${map.partitions.findIndex(({ id }) => id === partition.id)} yet`
       const error = this.#lagging.findSealBlocker(map, partition, member)
       if (error !== undefined) return error
     }
@@ -571,11 +573,7 @@ export class ScalePlanExecutor {
         [partition],
         nowMs
       )
-      if (
-        partition.replicas.every((member, index) => member === target[index]) &&
-        partition.replicas.length === target.length
-      )
-        continue
+      if (isSameList(partition.replicas, target)) continue
       const moves = this.#placeOn(map, [partition], target, progress)
       if (moves.length > 0 && mayMove([partition], target)) commands.push(...moves)
     }
@@ -599,8 +597,8 @@ export class ScalePlanExecutor {
     if (absent !== undefined) {
       progress.waitingFor =
         memberById(map, absent)?.peer === undefined
-          ? `${nameOf(map, absent)} has not joined yet: start it with the same configuration`
-          : `${nameOf(map, absent)} cannot be reached`
+          ? `${memberName(map, absent)} has not joined yet: start it with the same configuration`
+          : `${memberName(map, absent)} cannot be reached`
       return []
     }
     return partitions.map(({ id, replicas }) => ({ kind: 'place', partition: id, from: replicas, to: target }))
@@ -618,7 +616,7 @@ export class ScalePlanExecutor {
       if (report === undefined) return `the master of partition ${position} has not reported yet`
       if (report.slice?.range.last !== range.last) return `partition ${position} has to split first`
       const newMember = replicas.find((member) => !hasDesiredRole(report, rolesOf(replicas), member))
-      if (newMember !== undefined) return `partition ${position} is being copied to ${nameOf(map, newMember)}`
+      if (newMember !== undefined) return `partition ${position} is being copied to ${memberName(map, newMember)}`
       if (!hasSameRoles(report, rolesOf(replicas)))
         return `partition ${position} still has a replica that it should not have`
     }
@@ -635,7 +633,7 @@ export class ScalePlanExecutor {
     const absent = unsettled
       .flatMap(({ replicas }) => replicas)
       .find((member) => !this.#parts.availability.isPresent(member))
-    if (absent !== undefined) return `${nameOf(map, absent)} cannot be reached`
+    if (absent !== undefined) return `${memberName(map, absent)} cannot be reached`
     const unreported = unsettled.find(({ id }) => this.#parts.reports.of(id) === undefined)
     if (unreported === undefined)
       return (
@@ -656,7 +654,7 @@ export class ScalePlanExecutor {
       const isPlaced = report === undefined || hasSameRoles(report, rolesOf(replicas))
       return {
         firstBucket: range.first,
-        bucketCount: range.last - range.first + 1,
+        bucketCount: bucketCountOf({ range }),
         sizeBytes: report?.slice?.sizeBytes ?? 0,
         replicas: isPlaced ? replicas : report.voters
       }
@@ -783,4 +781,3 @@ const bytesOf = (steps: readonly PlanStep[]): number =>
     Number.MAX_SAFE_INTEGER,
     steps.reduce((sum, { bytes }) => sum + bytes, 0)
   )
-const nameOf = (map: ClusterMap, member: MemberId): string => memberById(map, member)?.name ?? `member ${member}`

@@ -1,6 +1,6 @@
 import { SYSTEM_PARTITION } from '../../base/index.js'
 import type { MemberId, PartitionId } from '../../base/index.js'
-import { rolesOf, zonesIn } from '../../core/cluster-map/index.js'
+import { groupsOf, rolesOf, zonesIn } from '../../core/cluster-map/index.js'
 import { quorumOf } from '../../core/replication/index.js'
 import type { ClusterMap, GroupPlacement } from '../../../protocols/cluster/index.js'
 import { spareRelays } from '../peers/relay-manager.js'
@@ -131,7 +131,7 @@ function visitQuorums(
     count(group.configurationAt(group.commitIndex).voters, works)
   }
   let isComplete = true
-  for (const { id, replicas: desired } of [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions]) {
+  for (const { id, replicas: desired } of groupsOf(map)) {
     if (local.has(id)) continue
     const voters = reportOf(id)?.voters
     if (voters !== undefined) count(voters, worksIn(id), Number(lostHere.has(id)))

@@ -1,16 +1,6 @@
-import { SYSTEM_PARTITION } from '../../base/index.js'
 import type { MemberId, PartitionId } from '../../base/index.js'
-import { memberById, rolesOf } from '../../core/cluster-map/index.js'
-import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocols/cluster/index.js'
-
-/** A Raft group and its desired replicas. */
-export type Group = Pick<MapPartition, 'id' | 'replicas'>
-
-/** All Raft groups, the system partition first. */
-export const groupsOf = (map: ClusterMap): Group[] => [
-  { id: SYSTEM_PARTITION, replicas: map.systemVoters },
-  ...map.partitions
-]
+import { groupsOf, memberById, rolesOf } from '../../core/cluster-map/index.js'
+import type { ClusterMap, GroupPlacement } from '../../../protocols/cluster/index.js'
 
 export interface UnderReplicationView {
   readonly map: ClusterMap

@@ -2,7 +2,8 @@
  * Handles a backup client's calls: makes a replica freeze its data as an export, and fetches pages of that export from
  * the replica's node. Keeps no state between calls.
  */
-import { BUCKET_COUNT, toBucket } from '../../base/index.js'
+import { toBucket } from '../../base/index.js'
+import { ALL_BUCKETS } from '../../core/disk-format/index.js'
 import { HELD_CURSOR_BYTES_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { HeldQuery, HoldResult } from '../../../protocols/kv/index.js'
 import type { ExportRequest, ExportResponse, HeldResponse, StoreOptions } from '../../ports/index.js'
@@ -23,7 +24,6 @@ const FETCHING_COUNT_MAX = 16
  */
 const EXPORT_ID = /^(.+)\.(\d{1,9})\.(\d{1,16})$/
 
-const ALL_BUCKETS = { first: toBucket(0), last: toBucket(BUCKET_COUNT - 1) }
 const NOTHING = new Uint8Array(0)
 
 type ExportCallback = (response: ExportResponse) => void

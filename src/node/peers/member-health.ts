@@ -1,5 +1,5 @@
 import type { Generation, MemberId, PeerId } from '../../base/index.js'
-import { holdersOf, memberById, rolesOf } from '../../core/cluster-map/index.js'
+import { holdersOf, memberName, rolesOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterView } from '../context/cluster-view.js'
 import { FaultyReplicaTracker } from './faulty-replica-tracker.js'
@@ -120,5 +120,5 @@ export const absentNames = (
 ): readonly string[] =>
   members
     .filter((member) => !isPresent(member))
-    .map((member) => memberById(map, member)?.name ?? `member ${member}`)
+    .map((member) => memberName(map, member))
     .sort()

@@ -1,6 +1,6 @@
-import { Backoff, exponentialDelays, SYSTEM_PARTITION, toLogIndex, unlessUndecodable } from '../../base/index.js'
+import { Backoff, exponentialDelays, toLogIndex, unlessUndecodable } from '../../base/index.js'
 import type { LogIndex, MemberId, PartitionId, PeerId } from '../../base/index.js'
-import { partitionById } from '../../core/cluster-map/index.js'
+import { desiredReplicasOf } from '../../core/cluster-map/index.js'
 import { computeChecksum, encodeWithChecksum, logKey } from '../../core/disk-format/index.js'
 import type { LogRepairMessage } from '../../../protocols/kv/index.js'
 import { decodeLogEntries, writeLogEntries } from '../../../protocols/replication/index.js'
@@ -52,7 +52,7 @@ export class LogRepairer {
       const before = this.#attempts.get(replica)
       if (before !== undefined && (before.isRestored || nowMs < before.retry.untilMs)) continue
       const { partition } = replica
-      const placed = partition === SYSTEM_PARTITION ? map.systemVoters : partitionById(map, partition)?.replicas
+      const placed = desiredReplicasOf(map, partition)
       const { voters = [] } = replica.damagedBoot?.salvage?.boot.group.configuration ?? {}
       const members = [...new Set([...(placed ?? []), ...voters])].filter(
         (member) => member !== cluster.selfMember && health.isPresent(member)

@@ -1,6 +1,6 @@
 import { BUCKET_COUNT, SYSTEM_PARTITION } from '../../base/index.js'
 import type { MemberId, PartitionId } from '../../base/index.js'
-import { memberById, preferredZoneOf, rolesOf, zonesOf } from '../../core/cluster-map/index.js'
+import { memberName, preferredZoneOf, rolesOf, zonesOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocols/cluster/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterState, GroupState, MasterNews, MemberState } from '../../ports/index.js'
@@ -173,7 +173,7 @@ function groupStates(
   map: ClusterMap,
   mayLead: ReadonlySet<MemberId>
 ): GroupStates {
-  const nameOf = (member: MemberId): string => memberById(map, member)?.name ?? `member ${member}`
+  const nameOf = (member: MemberId): string => memberName(map, member)
   const namesOf = (members: readonly MemberId[]): readonly string[] =>
     members.length === 0 ? NONE : members.map(nameOf)
   return (partition, desired, presumed) => {
@@ -214,7 +214,7 @@ function groupStates(
 /** Lists the master and term of each partition, as far as a survey has found them. */
 export function masterNews({ cluster: { map } }: NodeView, findings: SurveyResults): MasterNews[] {
   if (map === undefined) return []
-  const nameOf = (member: MemberId): string => memberById(map, member)?.name ?? `member ${member}`
+  const nameOf = (member: MemberId): string => memberName(map, member)
   return map.partitions.flatMap(({ id }) => {
     const claim = findings.claimOf(id)
     return claim === undefined

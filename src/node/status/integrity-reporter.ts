@@ -1,6 +1,7 @@
 import { BUCKET_COUNT, toBucket } from '../../base/index.js'
-import type { BucketRange, PartitionId } from '../../base/index.js'
+import type { PartitionId } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
+import { ALL_BUCKETS } from '../../core/disk-format/index.js'
 import type { ReplicaFaults } from '../../../protocols/cluster/index.js'
 import type { IntegrityReport, ScrubHealth } from '../../ports/index.js'
 import type { RecordName } from '../context/record-repairs.js'
@@ -13,7 +14,6 @@ import type { Scrubber } from '../scrub/scrubber.js'
  * ms.
  */
 const REPORT_EVERY_MS = 1000
-const ALL_BUCKETS: BucketRange = { first: toBucket(0), last: toBucket(BUCKET_COUNT - 1) }
 const NO_MARKS = { damagedBuckets: [], differingBuckets: [] }
 
 export const hasFaults = ({ damaged, lost, differing }: ReplicaFaults): boolean =>

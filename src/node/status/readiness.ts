@@ -1,5 +1,4 @@
-import { SYSTEM_PARTITION } from '../../base/index.js'
-import { partitionAt, rolesOf, runningPlan } from '../../core/cluster-map/index.js'
+import { groupsOf, partitionAt, rolesOf, runningPlan } from '../../core/cluster-map/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ReadinessReport } from '../../ports/index.js'
 import { START_AS_NEW_NODE } from '../../ports/index.js'
@@ -183,15 +182,13 @@ export function checkAdmission(view: NodeView): { readonly ok: boolean; readonly
 function behindCount({ cluster: { map, selfMember }, replicas, integrity }: NodeView): number {
   if (map === undefined || selfMember === undefined) return 0
   const { damaged } = integrity.faults()
-  return [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions].filter(
-    ({ id, replicas: desired }) => {
-      if (!desired.includes(selfMember)) return false
-      if (desired.length > 1 && damaged.includes(id)) return true
-      const replica = replicas.get(id)
-      if (replica === undefined || !replica.serves || replica.group.asOfMs === -Infinity) return true
-      return rolesOf(desired).voters.includes(selfMember) && !(replica.group.isVoter && replica.group.mayVote)
-    }
-  ).length
+  return groupsOf(map).filter(({ id, replicas: desired }) => {
+    if (!desired.includes(selfMember)) return false
+    if (desired.length > 1 && damaged.includes(id)) return true
+    const replica = replicas.get(id)
+    if (replica === undefined || !replica.serves || replica.group.asOfMs === -Infinity) return true
+    return rolesOf(desired).voters.includes(selfMember) && !(replica.group.isVoter && replica.group.mayVote)
+  }).length
 }
 
 /**

@@ -1,6 +1,6 @@
 import { unreachable } from '../../base/index.js'
 import type { MemberId, Multiaddr } from '../../base/index.js'
-import { memberById, memberByPeer, zonesOf } from '../../core/cluster-map/index.js'
+import { memberById, memberByPeer, memberName, zonesOf } from '../../core/cluster-map/index.js'
 import type {
   MemberReport,
   NodeCounts,
@@ -97,7 +97,7 @@ export function toleranceView(view: NodeView): ToleranceView {
 
 /** The pairs of running members that have no direct route to each other, by name. */
 export function relayedLinks({ cluster: { map }, relayManager }: NodeView): RelayedLink[] {
-  const nameOf = (member: MemberId): string => (map && memberById(map, member)?.name) ?? `member ${member}`
+  const nameOf = (member: MemberId): string => memberName(map, member)
   return relayManager.pairs.map(({ members: [one, other], relay, possibleRelays }) => ({
     members: [nameOf(one), nameOf(other)],
     through: relay === undefined ? undefined : nameOf(relay),

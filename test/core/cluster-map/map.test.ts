@@ -16,7 +16,8 @@ import {
 import {
   applyMapCommand,
   createInitialMap,
-  isSystemVoter,
+  desiredReplicasOf,
+  groupsOf,
   memberById,
   memberByName,
   memberByPeer,
@@ -219,9 +220,9 @@ suite('map lookups', ({ test }) => {
     )
   })
 
-  test('know system voters', () => {
-    expect.ok(isSystemVoter(map, toMemberId(3)))
-    expect.not(isSystemVoter(map, toMemberId(4)))
+  test('list the Raft groups, the system partition first', () => {
+    expect.equal(groupsOf(map), [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions])
+    for (const { id, replicas } of groupsOf(map)) expect.equal(desiredReplicasOf(map, id), replicas)
   })
 })
 
