@@ -1,30 +1,28 @@
 import type { MemberId } from '../../base/index.js'
 import { isRevoked } from '../../core/cluster-map/index.js'
-import type { ClusterMap, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
+import type { ChangeOutcome, ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
 import type { RpcReply } from '../calls/rpc-dispatcher.js'
 import { decideAdmission } from '../cluster/admission.js'
 import type { Admission, JoinRequest, Presence } from '../cluster/admission.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { ChangeReview, Rejected } from './map-change-proposer.js'
 import type { Coordinator } from './coordinator.js'
 import type { PlacementReporter } from './placement-reporter.js'
 import type { QuorumRecovery } from './recovery.js'
-import { logReplaced } from './settings-service.js'
 import { failureTolerance, zoneTolerance } from './tolerance.js'
 import type { ToleranceView } from './tolerance.js'
 
+type Rejected = Extract<ChangeOutcome, { readonly kind: 'rejected' }>
 type PlanResponse = RpcReply<'plan'> | undefined
 
 /**
  * Handles the requests of clients and other nodes to the coordinator: whether a change to the cluster map is allowed,
  * which nodes are admitted, and what a plan would do.
  */
-export class CoordinatorService implements ChangeReview {
+export class CoordinatorService {
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
   readonly #recovery: QuorumRecovery
   readonly #reports: PlacementReporter
-  readonly #replaceAfterMs: number
   #cachedResponses = {
     atMs: -Infinity,
     map: undefined as ClusterMap | undefined,
@@ -36,12 +34,11 @@ export class CoordinatorService implements ChangeReview {
     this.#coordinator = coordinator
     this.#recovery = recovery
     this.#reports = reports
-    this.#replaceAfterMs = node.options.tuning.replaceAfterMs
   }
 
   /**
    * Whether the coordinator's decision on a requested change of the cluster map has to wait for facts that will be
-   * known in a moment, such as whether a member has just failed.
+   * known in a moment, such as whether a member has just failed. The requesting node then retries.
    */
   isUndecided(map: ClusterMap, command: MapCommand, nowMs: number): boolean {
     const { health } = this.#node
@@ -74,10 +71,16 @@ export class CoordinatorService implements ChangeReview {
     return hasReturned || this.#coordinator.validator.hasDoubtfulQuorum(map, member, (voter) => health.isRunning(voter))
   }
 
+  /**
+   * Called if a recovery is requested on a node that is not the coordinator. This node may have to begin the recovery
+   * itself, because there may be no coordinator.
+   * @returns why the recovery is impossible, or undefined if this node knows of no reason
+   */
   recoverMap(command: MapCommand & { readonly kind: 'recover' }, nowMs: number): string | undefined {
     return this.#recovery.recoverMap(command, nowMs)
   }
 
+  /** Why the coordinator rejects a change that the map would allow, or undefined if there is no objection. */
   validate(map: ClusterMap, command: MapCommand): string | undefined {
     if (command.kind === 'scale') return this.#coordinator.validator.validateScale(map)
     if (command.kind === 'recover') return this.#recovery.validate(map, command)
@@ -142,13 +145,10 @@ export class CoordinatorService implements ChangeReview {
     }
   }
 
-  onRecorded(map: ClusterMap, requests: readonly SettingRequest[]): void {
-    logReplaced(this.#node.log, map, requests)
-  }
-
   /** Decides on a peer's request for admission. */
   decideAdmission(map: ClusterMap, joining: JoinRequest, nowMs: number): Admission {
-    return decideAdmission(map, joining, (member) => this.#presenceOf(map, member, nowMs), this.#replaceAfterMs)
+    const { replaceAfterMs } = this.#node.options.tuning
+    return decideAdmission(map, joining, (member) => this.#presenceOf(map, member, nowMs), replaceAfterMs)
   }
 
   /**

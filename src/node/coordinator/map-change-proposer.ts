@@ -1,18 +1,14 @@
 import type { KvErrorDetail, PeerId, Prng } from '../../base/index.js'
 import { applyMapCommand, memberByPeer, recordScale } from '../../core/cluster-map/index.js'
-import type {
-  ChangeOutcome,
-  ClusterMap,
-  ClusterMessage,
-  MapCommand,
-  SettingRequest
-} from '../../../protocols/cluster/index.js'
+import type { ChangeOutcome, ClusterMessage, MapCommand } from '../../../protocols/cluster/index.js'
 import type { CallOptions, Requester } from '../../ports/index.js'
 import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
 import { coordinatorSchedule, WAITING_MAX } from '../calls/coordinator-rpc.js'
 import type { Call } from '../calls/pending-call-table.js'
 import { PendingCallTable } from '../calls/pending-call-table.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
+import type { CoordinatorService } from './coordinator-service.js'
+import { logReplaced } from './settings-service.js'
 
 /**
  * If a change is not committed within this many ms, the coordinator forgets the request. The node that sent the request
@@ -49,8 +45,6 @@ const REQUESTABLE: ReadonlyArray<MapCommand['kind']> = [
   ...URGENT
 ]
 
-export type Rejected = Extract<ChangeOutcome, { readonly kind: 'rejected' }>
-
 /** The outcome of a change that a client requested. */
 export type ChangeResult =
   | Exclude<ChangeOutcome, { kind: 'not-coordinator' }>
@@ -64,31 +58,6 @@ export type ChangeResult =
       readonly kind: 'invalidated'
       readonly detail: KvErrorDetail
     }
-
-/** Decides about requested changes, in addition to the rules of the map. `CoordinatorService` implements it. */
-export interface ChangeReview {
-  /**
-   * Whether the outcome of a change depends on facts that will be known in a moment. The coordinator then does not
-   * respond yet, and the node that sent the request retries it.
-   */
-  isUndecided(map: ClusterMap, command: MapCommand, nowMs: number): boolean
-  /**
-   * Called if a recovery is requested on a node that is not the coordinator. (In a recovery, Raft groups that have lost
-   * their quorum continue from the remaining replicas.) This node may have to begin the recovery itself, because there
-   * may be no coordinator.
-   * @returns why the recovery is impossible, or undefined if this node knows of no reason
-   */
-  recoverMap(command: MapCommand & { readonly kind: 'recover' }, nowMs: number): string | undefined
-  /** Why the coordinator rejects a change that the map would allow, or undefined if there is no objection. */
-  validate(map: ClusterMap, command: MapCommand): string | undefined
-  /**
-   * Completes a command with details that only the coordinator knows. Returns the complete command, or why the
-   * coordinator rejects it.
-   */
-  complete(map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Rejected
-  /** Called when the coordinator has proposed `requests` as the map's new list of requested settings. */
-  onRecorded(map: ClusterMap, requests: readonly SettingRequest[]): void
-}
 
 interface Change {
   readonly command: MapCommand
@@ -130,7 +99,7 @@ const timedOut = ({ command, isSent }: Change): ChangeResult => ({
 export class MapChangeProposer {
   readonly #node: ClusterContext
   readonly #calls: RpcDispatcher
-  readonly #review: ChangeReview
+  readonly #service: CoordinatorService
   readonly #pending: PendingCallTable<Call & { readonly callback: (response: ChangeResult) => void }>
   /**
    * The changes that this node, as the coordinator, has proposed for the clients of all nodes and not responded to yet.
@@ -140,10 +109,10 @@ export class MapChangeProposer {
   /** The epoch of the map in which `#noteMade` last looked for the proposed changes. */
   #notedEpoch: number | undefined
 
-  constructor(node: ClusterContext, calls: RpcDispatcher, review: ChangeReview, random: Prng) {
+  constructor(node: ClusterContext, calls: RpcDispatcher, service: CoordinatorService, random: Prng) {
     this.#node = node
     this.#calls = calls
-    this.#review = review
+    this.#service = service
     this.#pending = new PendingCallTable({
       ...coordinatorSchedule(random),
       beforeRound: (nowMs) => this.#settle(nowMs)
@@ -291,7 +260,7 @@ export class MapChangeProposer {
   #consider(peer: PeerId | undefined, id: number, command: MapCommand, nowMs: number): ChangeOutcome | undefined {
     const map = this.#node.replicas.system.coordinatorMap
     if (map === undefined) {
-      const error = command.kind === 'recover' ? this.#review.recoverMap(command, nowMs) : undefined
+      const error = command.kind === 'recover' ? this.#service.recoverMap(command, nowMs) : undefined
       return peer === undefined && error !== undefined
         ? { kind: 'rejected', code: 'placement_impossible', reason: error }
         : { kind: 'not-coordinator' }
@@ -308,12 +277,12 @@ export class MapChangeProposer {
       command.kind === 'recover' ? this.#node.replicas.system.isMapChanging : this.#node.replicas.system.isMapOutdated
     )
       return undefined
-    if (this.#review.isUndecided(map, command, nowMs)) return undefined
-    const complete = this.#review.complete(map, command, nowMs)
+    if (this.#service.isUndecided(map, command, nowMs)) return undefined
+    const complete = this.#service.complete(map, command, nowMs)
     if (complete.kind === 'rejected') return complete
     const { outcome } = applyMapCommand(map, complete)
     if (typeof outcome === 'object') return { kind: 'rejected', code: outcome.rejected, reason: outcome.reason }
-    const objection = outcome === 'changed' ? this.#review.validate(map, complete) : undefined
+    const objection = outcome === 'changed' ? this.#service.validate(map, complete) : undefined
     if (objection !== undefined) return { kind: 'rejected', code: 'placement_impossible', reason: objection }
     // A `scale` command is recorded in the map even if the cluster already has that number of partitions. An operator
     // may earlier have requested another number by editing a node's configuration file. If that edit has not taken
@@ -331,7 +300,7 @@ export class MapChangeProposer {
     if (requests !== undefined && this.#node.replicas.system.isMapChanging) return undefined
     if (this.#proposed.length >= WAITING_MAX || !this.#node.replicas.system.proposeMap(complete, requests))
       return { kind: 'not-coordinator' }
-    if (requests !== undefined) this.#review.onRecorded(map, requests)
+    if (requests !== undefined) logReplaced(this.#node.log, map, requests)
     this.#proposed.push({
       peer,
       id,

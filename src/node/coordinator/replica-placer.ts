@@ -22,7 +22,6 @@ import type { HandoverPolicy } from './handover-policy.js'
 import type { MasterReportStore } from './master-report-store.js'
 import { computeMoveLimits, MOVES_MAX, NO_LIMITS } from './move-limits.js'
 import { groupAt } from './plan-steps.js'
-import type { ReplicaPlacement } from './scaling.js'
 import type { FailureBackoffTracker } from './failure-backoff-tracker.js'
 
 /**
@@ -78,7 +77,7 @@ export interface ReplicaPlacerParts {
  * Chooses the members that should hold each partition's replicas: replaces missing replicas, and balances replicas and
  * preferred masters. It only computes changes of the desired placement. The `Coordinator` decides when to propose them.
  */
-export class ReplicaPlacer implements ReplicaPlacement {
+export class ReplicaPlacer {
   readonly #parts: ReplicaPlacerParts
   readonly #reports: MasterReportStore
   readonly #availability: AvailabilityTracker

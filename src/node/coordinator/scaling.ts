@@ -39,6 +39,7 @@ import { LaggingMemberTracker } from './lagging-member-tracker.js'
 import type { MasterReportStore } from './master-report-store.js'
 import { groupAt, planSteps } from './plan-steps.js'
 import type { PlannedPartition } from './plan-steps.js'
+import type { ReplicaPlacer } from './replica-placer.js'
 
 /** Milliseconds that a partition may stay sealed before the attempt to merge it is abandoned. */
 const SEALED_MS_MAX = 2000
@@ -56,52 +57,9 @@ const REPORT_AFTER_MS = 3000
 /** How often the plan's remaining steps are counted, in ms. */
 const COUNT_EVERY_MS = 500
 
-/** How the coordinator places replicas. `ReplicaPlacer` implements this interface. */
-export interface ReplicaPlacement {
-  /** Members that may be given replicas. */
-  candidates(map: ClusterMap, nowMs: number): readonly MemberId[]
-  /**
-   * Returns commands that assign replicas to some of `members`. `repair` only replaces missing replicas; `balance` also
-   * evens out their spread.
-   */
-  placeReplicas(
-    map: ClusterMap,
-    members: readonly MemberId[],
-    how: 'repair' | 'balance',
-    nowMs: number
-  ): readonly MapCommand[]
-  /**
-   * Returns the `chosen` placement. If it has fewer members than the old placement, it is padded with the partition's
-   * current voters.
-   */
-  padWithVoters(
-    map: ClusterMap,
-    partition: MapPartition,
-    chosen: readonly MemberId[],
-    nowMs: number
-  ): readonly MemberId[]
-  /**
-   * Returns a function that checks a planned move of a partition to the members `to`. That function returns a member
-   * whose new replica would probably never catch up, or undefined if there is none. The coordinator would cancel such a
-   * replica immediately.
-   */
-  createFeasibilityCheck(
-    map: ClusterMap,
-    nowMs: number
-  ): (partition: MapPartition, to: readonly MemberId[]) => MemberId | undefined
-  /**
-   * Returns a function that says whether all of the given partitions may begin to move to the given members now. The
-   * function counts the moves in progress, and those that it has allowed in earlier calls.
-   */
-  throttle(
-    map: ClusterMap,
-    inFlight: readonly MapPartition[]
-  ): (partitions: readonly MapPartition[], to: readonly MemberId[]) => boolean
-}
-
 /** The parts of the coordinator that scaling works with. */
 export interface ScalingParts {
-  readonly placement: ReplicaPlacement
+  readonly placement: ReplicaPlacer
   readonly reports: MasterReportStore
   readonly availability: AvailabilityTracker
   readonly validator: MapChangeValidator

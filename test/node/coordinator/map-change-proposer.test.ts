@@ -7,7 +7,7 @@ import type { ChangeResult } from '../../../src/node/coordinator/map-change-prop
 import type { ClusterMap, ForwardableMessage, MapCommand } from '../../../protocols/cluster/index.js'
 import { createTestMap, nodeName, peerOf } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
-import { fakeCalls, fakeContext } from '../fake-context.js'
+import { fake, fakeCalls, fakeContext } from '../fake-context.js'
 
 const COUNT = 4
 
@@ -78,13 +78,12 @@ class MapChangeCluster {
         options: { name: nodeName(number) }
       }),
       calls,
-      {
+      fake({
         isUndecided: () => this.isOpen,
         recoverMap: () => undefined,
         validate: () => this.objection,
-        complete: (_map, command) => command,
-        onRecorded() {}
-      },
+        complete: (_map, command) => command
+      }),
       new Prng(`${number} ${this.#changes.size} ${this.sent.length}`)
     )
     this.calls.set(changes, calls)

@@ -138,13 +138,13 @@ suite('a plan that waits', ({ test }) => {
         }),
         availability: fake({ isPresent, isAwaited }),
         validator: fake({ isWithoutQuorum: () => true, describeLostQuorum: () => 'partition 0 has no quorum' }),
-        placement: {
+        placement: fake({
           candidates: () => others,
           placeReplicas: () => [],
           padWithVoters: (_map, _partition, chosen) => chosen,
           createFeasibilityCheck: () => () => undefined,
           throttle: () => () => true
-        }
+        })
       },
       10_000
     )
@@ -202,13 +202,13 @@ suite('a merge', ({ test }) => {
         }),
         availability: fake({ isPresent: () => true, isAwaited: () => true }),
         validator: fake({ isWithoutQuorum: () => false, describeLostQuorum: () => '' }),
-        placement: {
+        placement: fake({
           candidates: () => [first, second],
           placeReplicas: () => [],
           padWithVoters: (_map, _partition, chosen) => chosen,
           createFeasibilityCheck: () => () => undefined,
           throttle: () => () => true
-        }
+        })
       },
       stallMsMax
     )
@@ -253,13 +253,13 @@ suite('a merge', ({ test }) => {
         }),
         availability: fake({ isPresent: () => true, isAwaited: () => true }),
         validator: fake({ isWithoutQuorum: () => false, describeLostQuorum: () => '' }),
-        placement: {
+        placement: fake({
           candidates: () => [first, second],
           placeReplicas: () => [],
           padWithVoters: (_map, _partition, chosen) => chosen,
           createFeasibilityCheck: () => () => undefined,
           throttle: () => () => true
-        }
+        })
       },
       stallMsMax
     )
@@ -290,13 +290,13 @@ suite('a merge', ({ test }) => {
           }),
           availability: fake({ isPresent: () => true, isAwaited: () => true }),
           validator: fake({ isWithoutQuorum: () => false, describeLostQuorum: () => '' }),
-          placement: {
+          placement: fake({
             candidates: () => [],
             placeReplicas: () => [],
             padWithVoters: (_map, _partition, chosen) => chosen,
             createFeasibilityCheck: () => () => undefined,
             throttle: () => () => true
-          }
+          })
         },
         1000
       )
