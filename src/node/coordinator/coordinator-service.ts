@@ -158,7 +158,7 @@ export class CoordinatorService {
   #presenceOf(map: ClusterMap, member: MemberId, nowMs: number): Presence {
     const { health } = this.#node
     if (health.isRunning(member)) return { kind: 'running' }
-    if (this.#coordinator.isAwaited(map, member, nowMs) || this.#isLossUncertain(map, member, nowMs))
+    if (this.#coordinator.availability.isAwaited(map, member, nowMs) || this.#isLossUncertain(map, member, nowMs))
       return { kind: 'awaited' }
     return { kind: 'gone', needed: this.#coordinator.validator.validateLeave(map, member) }
   }

@@ -29,7 +29,6 @@ import { FullDiskTracker } from './full-disk-tracker.js'
 import { HandoverPolicy } from './handover-policy.js'
 import { countUnderReplicated } from './under-replication.js'
 import { MasterReportStore } from './master-report-store.js'
-import type { ReportedPlacement } from './master-report-store.js'
 import { ReplacementPolicy } from './replacements.js'
 import { ScalePlanExecutor } from './scaling.js'
 import { FailureBackoffTracker } from './failure-backoff-tracker.js'
@@ -88,12 +87,13 @@ export class Coordinator {
   readonly replacements: ReplacementPolicy
   readonly handovers: HandoverPolicy
   readonly autoSplits: AutoSplitPlanner
+  readonly reports: MasterReportStore
+  readonly availability: AvailabilityTracker
+  readonly links: BrokenLinkTracker
   readonly #node: ClusterContext
   readonly #replaceAfterMs: number
-  readonly #reports: MasterReportStore
   readonly #placer: ReplicaPlacer
   readonly #scaling: ScalePlanExecutor
-  readonly #availability: AvailabilityTracker
   /**
    * Maps each leaving member to which the cluster map no longer assigns any replica to the map epoch in which this was
    * first seen. Empty while another node is the coordinator, because that node may assign replicas to them again.
@@ -111,7 +111,6 @@ export class Coordinator {
   #checkAtMs = 0
   #checkedMs = 0
   readonly #fullDisks: FullDiskTracker
-  readonly #links: BrokenLinkTracker
   readonly #unusable: FailureBackoffTracker<UnusableReplica>
   /** The last result of `countUnderReplicated`, when it was computed, and for which map. */
   #missing: { readonly map: ClusterMap; readonly atMs: number; readonly count: number } | undefined
@@ -124,31 +123,31 @@ export class Coordinator {
   constructor(node: ClusterContext) {
     const { replaceAfterMs, planStallMsMax, smallPartitionBytes, splitAfterMs } = node.options.tuning
     this.#node = node
-    this.#reports = new MasterReportStore(smallPartitionBytes)
+    this.reports = new MasterReportStore(smallPartitionBytes)
     this.#replaceAfterMs = replaceAfterMs
-    this.#links = new BrokenLinkTracker(replaceAfterMs)
+    this.links = new BrokenLinkTracker(replaceAfterMs)
     this.#unusable = new FailureBackoffTracker(
       (one, other) => one.partition === other.partition && one.member === other.member,
       replaceAfterMs
     )
-    this.#availability = new AvailabilityTracker(node.health, replaceAfterMs)
+    this.availability = new AvailabilityTracker(node.health, replaceAfterMs)
     this.#fullDisks = new FullDiskTracker(replaceAfterMs)
-    this.validator = new MapChangeValidator(this.#reports, this.#availability, this.#unusable, this.#fullDisks)
-    this.replacements = new ReplacementPolicy(node.health, this.#availability, this.#reports, replaceAfterMs)
-    this.handovers = new HandoverPolicy(node.health, this.#availability, this.#reports, this.#fullDisks)
-    this.autoSplits = new AutoSplitPlanner(node.health, this.#availability, this.#reports, splitAfterMs)
+    this.validator = new MapChangeValidator(this.reports, this.availability, this.#unusable, this.#fullDisks)
+    this.replacements = new ReplacementPolicy(node.health, this.availability, this.reports, replaceAfterMs)
+    this.handovers = new HandoverPolicy(node.health, this.availability, this.reports, this.#fullDisks)
+    this.autoSplits = new AutoSplitPlanner(node.health, this.availability, this.reports, splitAfterMs)
     this.#placer = new ReplicaPlacer({
-      reports: this.#reports,
-      availability: this.#availability,
+      reports: this.reports,
+      availability: this.availability,
       validator: this.validator,
       handovers: this.handovers,
-      links: this.#links,
+      links: this.links,
       unusable: this.#unusable,
       fullDisks: this.#fullDisks,
       isUnusable: (placement, member) => this.#isUnusable(placement, member)
     })
     this.#scaling = new ScalePlanExecutor(
-      { placement: this.#placer, reports: this.#reports, availability: this.#availability, validator: this.validator },
+      { placement: this.#placer, reports: this.reports, availability: this.availability, validator: this.validator },
       planStallMsMax
     )
   }
@@ -164,38 +163,20 @@ export class Coordinator {
   report(placements: readonly GroupPlacement[], master: MemberId): void {
     for (const placement of placements) {
       // The report of a deposed master may arrive after its successor's first report, and is then stale.
-      if (!this.#reports.take(placement, master, this.#nowMs)) continue
+      if (!this.reports.take(placement, master, this.#nowMs)) continue
       // Run the coordinator's next check at once: a partition that is sealed for a merge serves no requests until the
       // merge is decided.
       if (placement.slice?.seal !== undefined) this.#checkAtMs = 0
       this.#fullDisks.report(placement, this.#nowMs)
       if (this.#isCoordinating) {
         for (const member of placement.silent ?? []) {
-          if (this.#isOutOfReach(placement, member)) this.#links.report(master, member, this.#checkedMs)
+          if (this.#isOutOfReach(placement, member)) this.links.report(master, member, this.#checkedMs)
         }
         for (const member of placement.unusable ?? [])
           this.#unusable.report({ partition: placement.partition, member }, this.#checkedMs)
       }
     }
     this.#checkBy(this.#checkedMs + CHECK_EVERY_MS)
-  }
-
-  /**
-   * Another member has connected to this node. If the link between the two was reported as broken, it now counts as
-   * working again.
-   */
-  onMemberConnected(member: MemberId, self: MemberId): void {
-    this.#links.onConnected(self, member)
-  }
-
-  /** Drops the masters' status reports of partitions that no longer exist, because they were merged into others. */
-  forgetMerged(map: ClusterMap): void {
-    this.#reports.forgetMerged(map)
-  }
-
-  /** The last report of a partition's master, or undefined if none has arrived since this node started. */
-  reportOf(partition: PartitionId): ReportedPlacement | undefined {
-    return this.#reports.of(partition)
   }
 
   #checkBy(atMs: number): void {
@@ -224,8 +205,8 @@ export class Coordinator {
       this.#trackAbsences(nowMs)
       return
     }
-    if (this.#node.health.isOwnDiskHanging) this.#availability.pause()
-    else this.#availability.watch(this.#members, nowMs)
+    if (this.#node.health.isOwnDiskHanging) this.availability.pause()
+    else this.availability.watch(this.#members, nowMs)
     if (this.#node.replicas.system.isMapChanging) {
       this.#checkAtMs = nowMs + RECHECK_MS
       return
@@ -269,8 +250,8 @@ export class Coordinator {
     this.#fullDisks.tick(nowMs)
     this.#trackPresence(nowMs)
     if (this.#node.health.reachesMost && !this.#node.health.isOwnDiskHanging)
-      this.#availability.watch(this.#members, nowMs)
-    else this.#availability.pause()
+      this.availability.watch(this.#members, nowMs)
+    else this.availability.pause()
   }
 
   /** The commands that the coordinator should propose now to change the cluster map. */
@@ -278,10 +259,10 @@ export class Coordinator {
     this.#fullDisks.tick(nowMs)
     this.#fullDisks.plan(
       (member) =>
-        map.partitions.filter(({ id, replicas }) => replicas.includes(member) || this.#reports.hasReplica(id, member))
+        map.partitions.filter(({ id, replicas }) => replicas.includes(member) || this.reports.hasReplica(id, member))
           .length
     )
-    this.#links.tick(nowMs)
+    this.links.tick(nowMs)
     this.#unusable.tick(nowMs)
     this.#trackPresence(nowMs)
     this.autoSplits.update(map, nowMs)
@@ -330,13 +311,13 @@ export class Coordinator {
     const surplus = Math.min(REMOVALS_MAX, stayingMembers(map).length - CLEANUP_MEMBER_COUNT)
     if (surplus <= 0) return []
     const holders = holdersOf(map)
-    const gone = this.#availability
+    const gone = this.availability
       .missing(map, nowMs)
       .filter(
         (member) =>
           !holders.has(member) &&
           memberById(map, member)?.peer !== undefined &&
-          !this.#availability.isAwaited(map, member, nowMs)
+          !this.availability.isAwaited(map, member, nowMs)
       )
     return gone.slice(-surplus).map((member) => ({ kind: 'lose', member }))
   }
@@ -346,7 +327,7 @@ export class Coordinator {
    * absent.
    */
   #trackPresence(nowMs: number): void {
-    const present = new Set(this.#members.filter(this.#availability.isPresent))
+    const present = new Set(this.#members.filter(this.availability.isPresent))
     for (const member of this.#presentSinceMs.keys()) if (!present.has(member)) this.#presentSinceMs.delete(member)
     for (const member of present) if (!this.#presentSinceMs.has(member)) this.#presentSinceMs.set(member, nowMs)
   }
@@ -370,11 +351,6 @@ export class Coordinator {
     return this.#isOutOfReach(placement, member) || placement.unusable?.includes(member) === true
   }
 
-  /** Whether a member is present or expected back. */
-  isAwaited(map: ClusterMap, member: MemberId, nowMs: number): boolean {
-    return this.#availability.isAwaited(map, member, nowMs)
-  }
-
   /**
    * The new desired voters of the system partition, or undefined if they stay as they are or its master has not
    * reported yet. The choice starts from the current voters, not from the desired ones, so that another member is
@@ -385,18 +361,18 @@ export class Coordinator {
    * not recently been reported as broken.
    */
   #systemVoters(map: ClusterMap, nowMs: number, mayHandOver = true): MemberId[] | undefined {
-    const placement = this.#reports.of(SYSTEM_PARTITION)
+    const placement = this.reports.of(SYSTEM_PARTITION)
     if (placement === undefined) return undefined
     const currentVoters = placement.voters
     const desired = map.systemVoters
-    const unreachable = this.#links.unreachableFrom(placement.master)
+    const unreachable = this.links.unreachableFrom(placement.master)
     const isReached = (member: MemberId): boolean =>
       !this.#isUnusable(placement, member) &&
       (currentVoters.includes(member) || (this.#node.health.isConnected(member) ?? !unreachable.includes(member)))
     const { keepsRunning } = this.handovers
     const handsOver = mayHandOver && this.handovers.isDue(map, { id: SYSTEM_PARTITION, replicas: desired }, nowMs)
     const isAwaited = (member: MemberId): boolean =>
-      handsOver && !keepsRunning(member) ? false : this.#availability.isAwaited(map, member, nowMs)
+      handsOver && !keepsRunning(member) ? false : this.availability.isAwaited(map, member, nowMs)
     const zoneOf = zonesIn(map)
     const preferredZone = preferredZoneOf(map)
     const voters = chooseVoters({
@@ -432,7 +408,7 @@ export class Coordinator {
    * replacement returns, or the leave is cancelled (`MapChangeValidator.isNeeded`).
    */
   #isLeaveUncertain(map: ClusterMap, seated: readonly MemberId[]): boolean {
-    const { isPresent } = this.#availability
+    const { isPresent } = this.availability
     const staying = stayingMembers(map)
     return (
       Math.min(map.replicaCount, staying.length) >= SAFE_VOTER_COUNT &&
@@ -464,7 +440,7 @@ export class Coordinator {
     const wouldHaveReported =
       this.#node.health.isRunning(member) && nowMs - (this.#presentSinceMs.get(member) ?? nowMs) >= REPORT_WAIT_MS
     const isFree = (partition: PartitionId, mustReport: boolean): boolean => {
-      const placement = this.#reports.of(partition)
+      const placement = this.reports.of(partition)
       if (placement === undefined) return !mustReport && wouldHaveReported
       return (
         (!mustReport || placement.mapEpoch >= since) &&
@@ -507,7 +483,7 @@ export class Coordinator {
   }
 
   #membersOf({ id, replicas }: Group): readonly MemberId[] {
-    return [...replicas, ...(this.#reports.of(id)?.voters ?? [])]
+    return [...replicas, ...(this.reports.of(id)?.voters ?? [])]
   }
 
   /**
@@ -515,8 +491,8 @@ export class Coordinator {
    * not tolerate a failure before the move ends.
    */
   #movesWithAbsentVoter({ id, replicas }: Group): boolean {
-    const voters = this.#reports.of(id)?.voters ?? []
-    return !this.#reports.isPlaced(id, replicas) && !voters.every(this.#availability.isPresent)
+    const voters = this.reports.of(id)?.voters ?? []
+    return !this.reports.isPlaced(id, replicas) && !voters.every(this.availability.isPresent)
   }
 
   /**
@@ -526,11 +502,11 @@ export class Coordinator {
    */
   #isMapWeakerThanData({ replicaCount, systemVoters, partitions }: ClusterMap): boolean {
     const isSafe = (voters: readonly MemberId[] = []): boolean =>
-      voters.filter(this.#availability.isPresent).length >= SAFE_VOTER_COUNT
+      voters.filter(this.availability.isPresent).length >= SAFE_VOTER_COUNT
     return (
       replicaCount !== PLACED_BY_FILE &&
       !isSafe(systemVoters) &&
-      partitions.some(({ id }) => isSafe(this.#reports.of(id)?.voters))
+      partitions.some(({ id }) => isSafe(this.reports.of(id)?.voters))
     )
   }
 
@@ -553,8 +529,8 @@ export class Coordinator {
     return countUnderReplicated({
       map: { ...map, partitions },
       toRepair,
-      reportOf: (partition) => this.reportOf(partition),
-      isAwaited: (member) => this.#availability.isAwaited(map, member, nowMs)
+      reportOf: (partition) => this.reports.of(partition),
+      isAwaited: (member) => this.availability.isAwaited(map, member, nowMs)
     })
   }
 

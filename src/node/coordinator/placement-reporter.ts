@@ -75,7 +75,7 @@ export class PlacementReporter {
    * node.
    */
   of(partition: PartitionId): ReportedPlacement | undefined {
-    return this.isListener ? this.#coordinator.reportOf(partition) : undefined
+    return this.isListener ? this.#coordinator.reports.of(partition) : undefined
   }
 
   /** Whether the partitions' masters send this node their reports on where the replicas are (see `listenersOf`). */

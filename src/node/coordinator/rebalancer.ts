@@ -182,7 +182,7 @@ export class Rebalancer {
   onMemberConnected(member: MemberId): void {
     this.#reconciler.onMemberConnected(member)
     const { selfMember: self } = this.#node.cluster
-    if (self !== undefined) this.#coordinator.onMemberConnected(member, self)
+    if (self !== undefined) this.#coordinator.links.onConnected(self, member)
   }
 
   /** How many client requests of each kind are waiting for the coordinator. */
@@ -219,7 +219,7 @@ export class Rebalancer {
       commit
     } = this.#node
     this.#isPlaced = map !== undefined && self !== undefined
-    if (map !== undefined && map !== this.#map) this.#coordinator.forgetMerged(map)
+    if (map !== undefined && map !== this.#map) this.#coordinator.reports.forgetMerged(map)
     this.#map = map
     const lateMs = Math.max(0, nowMs - commit.flushDueMs)
     if (this.#node.health.disks.tick(lateMs, nowMs)) this.reports.send([], lateMs)
