@@ -1,4 +1,5 @@
 import type { NodeInput } from '../ports/index.js'
+import type { PeriodicPart } from './context/node-context.js'
 
 /**
  * The length of a tick, in ms. Wake-up times are rounded up to a multiple of the tick, so that the timers of many
@@ -11,13 +12,6 @@ export const TICK_MS = 10
  * may need an extra turn at the end of the tick.
  */
 const BUSY_TURNS_MIN = 4
-
-/** A component of the node that is called periodically, to check its timers and the state of other components. */
-export interface PeriodicPart {
-  tick(nowMs: number): void
-  /** The latest time at which `tick` has to be called, or Infinity. */
-  readonly nextDeadlineMs: number
-}
 
 /**
  * Runs the components of the node that clients' requests do not pass through: membership, the cluster map and

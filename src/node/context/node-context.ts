@@ -87,3 +87,10 @@ export interface NodeContext extends Pick<
   readonly cluster: ClusterView
   readonly repairs: RecordRepairs
 }
+
+/** A component of the node that is called periodically, to check its timers and the state of other components. */
+export interface PeriodicPart {
+  tick(nowMs: number): void
+  /** The latest time at which `tick` has to be called, or Infinity. */
+  readonly nextDeadlineMs: number
+}

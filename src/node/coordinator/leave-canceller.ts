@@ -21,6 +21,8 @@ const SETTLE_MS = 2000
  *   the replicas to this member.
  */
 export class LeaveCanceller {
+  /** It needs no turns of its own: `Coordinator` requests them while a member is leaving. */
+  readonly nextDeadlineMs = Infinity
   readonly #system: SystemPartition
   readonly #health: MemberHealth
   readonly #coordinator: Coordinator

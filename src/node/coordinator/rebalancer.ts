@@ -6,6 +6,7 @@ import { FROM_MEMBERS } from '../calls/rpc-dispatcher.js'
 import { CoordinatorRpc } from '../calls/coordinator-rpc.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { ReplicaVerifier } from '../snapshots/replica-verifier.js'
+import type { PeriodicPart } from '../context/node-context.js'
 import { MapChangeProposer } from './map-change-proposer.js'
 import { CoordinatorClient } from './coordinator-client.js'
 import { ConfigEditProposer } from './config-edit-proposer.js'
@@ -45,19 +46,16 @@ export class Rebalancer {
   readonly untagged: UntaggedTransactionGate
   readonly pendingSplit: PendingSplitPoller
   readonly handover: HandoverPoller
-  readonly #settingsService: SettingsService
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
-  readonly #leaveCanceller: LeaveCanceller
-  readonly #clusterVersionRaiser: ClusterVersionRaiser
   readonly #reconciler: PlacementReconciler
   readonly #changes: MapChangeProposer
   readonly #plans: CoordinatorRpc<'plan'>
   readonly #joinPoller: JoinReadinessPoller
   readonly #tolerance: FailureToleranceCache
   readonly #file: ConfigEditProposer
-  readonly #startCount: StartCountProposer
-  readonly #zoneUpdater: ZoneUpdater
+  /** The parts that only need ticks, in the order in which they get them. */
+  readonly #periodic: readonly PeriodicPart[]
   /**
    * True if this node was in the cluster map at the last tick, or if `checkSoon` was called since then (a new map may
    * include this node). While it is false, the reconciler does not run and its deadline goes stale, so `nextDeadlineMs`
@@ -86,15 +84,14 @@ export class Rebalancer {
       coordinator.report(placements, member)
     })
     this.service = new CoordinatorService(node, coordinator, new QuorumRecovery(node, calls, random), this.reports)
-    this.#leaveCanceller = new LeaveCanceller(replicas.system, health, coordinator, log)
-    this.#clusterVersionRaiser = new ClusterVersionRaiser(node, calls)
+    const clusterVersionRaiser = new ClusterVersionRaiser(node, calls)
     this.#reconciler = new PlacementReconciler(node, this.reports, new ReplicaRemovalGuard(node, verified))
-    this.#settingsService = new SettingsService(node, coordinator)
+    const settingsService = new SettingsService(node, coordinator)
     this.settings = new CoordinatorRpc(calls, 'settings', new Prng(`${node.options.seed}/settings`), {
       from: 'trusted',
       cost: 'own',
       isReadOnly: false,
-      respond: (request, from, reply, nowMs) => this.#settingsService.consider(request, from, reply, nowMs)
+      respond: (request, from, reply, nowMs) => settingsService.consider(request, from, reply, nowMs)
     })
     this.#changes = new MapChangeProposer(node, calls, this.service, random)
     const livenessChecker = new LivenessChecker(node, coordinator, pollMembers)
@@ -131,11 +128,23 @@ export class Rebalancer {
     this.#joinPoller = new JoinReadinessPoller(cluster, replicas, this.#plans)
     this.#tolerance = new FailureToleranceCache(this.#plans)
     this.#file = new ConfigEditProposer(node, this.settings)
-    this.#startCount = new StartCountProposer(node, this.settings)
     this.pendingSplit = new PendingSplitPoller(node, this.#plans)
-    this.#zoneUpdater = new ZoneUpdater(node, this.#changes)
     this.untagged = new UntaggedTransactionGate(node, this.#changes)
     this.client = new CoordinatorClient(node, this.#changes, this.#plans)
+    this.#periodic = [
+      settingsService,
+      clusterVersionRaiser,
+      new LeaveCanceller(replicas.system, health, coordinator, log),
+      coordinator,
+      this.#file,
+      new StartCountProposer(node, this.settings),
+      this.pendingSplit,
+      new ZoneUpdater(node, this.#changes),
+      this.untagged,
+      this.#joinPoller,
+      this.handover,
+      this.#tolerance
+    ]
   }
 
   /**
@@ -196,20 +205,9 @@ export class Rebalancer {
   }
 
   get nextDeadlineMs(): number {
-    return Math.min(
-      this.#coordinator.nextDeadlineMs,
-      this.#isPlaced ? this.#reconciler.nextDeadlineMs : Infinity,
-      this.#joinPoller.nextDeadlineMs,
-      this.handover.nextDeadlineMs,
-      this.#tolerance.nextDeadlineMs,
-      this.#file.nextDeadlineMs,
-      this.#startCount.nextDeadlineMs,
-      this.pendingSplit.nextDeadlineMs,
-      this.#zoneUpdater.nextDeadlineMs,
-      this.untagged.nextDeadlineMs,
-      this.#settingsService.nextDeadlineMs,
-      this.#clusterVersionRaiser.nextDeadlineMs
-    )
+    let nextMs = this.#isPlaced ? this.#reconciler.nextDeadlineMs : Infinity
+    for (const part of this.#periodic) nextMs = Math.min(nextMs, part.nextDeadlineMs)
+    return nextMs
   }
 
   tick(nowMs: number): void {
@@ -225,17 +223,6 @@ export class Rebalancer {
     if (this.#node.health.disks.tick(lateMs, nowMs)) this.reports.send([], lateMs)
     if (map !== undefined && self !== undefined)
       this.#reconciler.tick(replicas.all, replicas.schedule.activity, map, self, nowMs)
-    this.#settingsService.tick(nowMs)
-    this.#clusterVersionRaiser.tick(nowMs)
-    this.#leaveCanceller.tick(nowMs)
-    this.#coordinator.tick(nowMs)
-    this.#file.tick(nowMs)
-    this.#startCount.tick(nowMs)
-    this.pendingSplit.tick(nowMs)
-    this.#zoneUpdater.tick(map, nowMs)
-    this.untagged.tick(nowMs)
-    this.#joinPoller.tick(nowMs)
-    this.handover.tick(nowMs)
-    this.#tolerance.tick(nowMs)
+    for (const part of this.#periodic) part.tick(nowMs)
   }
 }

@@ -29,8 +29,9 @@ export class ZoneUpdater {
     return this.#differs ? this.#requestAtMs : Infinity
   }
 
-  tick(map: ClusterMap | undefined, nowMs: number): void {
-    const { options, log } = this.#node
+  tick(nowMs: number): void {
+    const { cluster, options, log } = this.#node
+    const { map } = cluster
     if (map !== this.#map) {
       const member = map && memberByPeer(map, options.peer)
       const differs = member !== undefined && !hasSameZones(member, options)
