@@ -16,9 +16,9 @@ export function collectCounters(view: NodeView): Counters {
       durableBatch: commit.durable,
       freeBytes: commit.freeBytes,
       freeSpace: commit.freeSpace,
-      unstoredBytes: view.unstoredBytes,
-      rangeReadBytes: view.rangeReadBytes,
-      logBytes: view.logBytes
+      unstoredBytes: view.writeBuffer.sizeBytes,
+      rangeReadBytes: view.ranges.readBytes,
+      logBytes: replicas.logBytes
     },
     integrity: view.integrity.report(),
     partitions: {

@@ -1,4 +1,5 @@
 import type { ProgramCounters } from '../../core/redis/index.js'
+import { runningPlan } from '../../core/cluster-map/index.js'
 import type { GossipMeasurement, Measurements, QueueUse, ReplicaMeasurement } from '../../ports/index.js'
 import { computeRates } from './activity-report.js'
 import type { QueryExecutor } from '../operations/query-executor.js'
@@ -16,20 +17,14 @@ interface MeasuredParts {
   readonly pubsub: PubSub
   readonly programHost: { readonly counts: ProgramCounters }
   readonly store: { readonly blocked: { readonly count: number } }
-  readonly fitnessMonitor: { readonly fitness: string }
 }
 
 /** The figures for `/metrics` and Redis' `INFO` that `/status` does not have. */
 export function collectMeasurements(
   view: NodeView,
-  { meter, receivedRequests, queries, pubsub, programHost, store, fitnessMonitor }: MeasuredParts
+  { meter, receivedRequests, queries, pubsub, programHost, store }: MeasuredParts
 ): Measurements {
-  const {
-    cluster: { map },
-    commit,
-    replicas,
-    nowMs
-  } = view
+  const { cluster, commit, fitnessMonitor, replicas, nowMs } = view
   return {
     requests: meter.tallies,
     blockKeys: { ...meter.blockKeys },
@@ -37,7 +32,7 @@ export function collectMeasurements(
     masterships: { ...replicas.masterships },
     isFit: fitnessMonitor.fitness === 'fit',
     flushingMs: Math.max(0, nowMs - commit.flushingSinceMs),
-    isScaling: map?.plan?.state === 'running' || map?.plan?.state === 'cancelling',
+    isScaling: cluster.map !== undefined && runningPlan(cluster.map) !== undefined,
     scanReadBytes: queries.scans.totals.readBytes,
     pubsub: pubsub.measurement,
     crossPartition: view.transactions.measurement,
@@ -49,12 +44,12 @@ export function collectMeasurements(
   }
 }
 
-function queuesOf({ options: { tuning }, gateway, logBytes }: NodeView, received: PeerRequestHandler): QueueUse[] {
+function queuesOf({ options: { tuning }, gateway, replicas }: NodeView, received: PeerRequestHandler): QueueUse[] {
   return [
     { name: 'requests', unit: 'items', used: gateway.counts.waiting, limit: tuning.requestsMax },
     { name: 'requests_of_other_nodes', unit: 'items', used: received.waiting, limit: received.requestsMax },
     { name: 'writes_without_master', unit: 'bytes', used: gateway.unroutedBytes, limit: tuning.unroutedBytesMax },
-    { name: 'raft_logs', unit: 'bytes', used: logBytes, limit: (1 + OVERDRAFT_SHARE) * tuning.logRetainBytes }
+    { name: 'raft_logs', unit: 'bytes', used: replicas.logBytes, limit: (1 + OVERDRAFT_SHARE) * tuning.logRetainBytes }
   ]
 }
 

@@ -1,57 +1,29 @@
 import { unreachable } from '../../base/index.js'
-import type { MemberId, Multiaddr } from '../../base/index.js'
+import type { MemberId } from '../../base/index.js'
 import { memberById, memberByPeer, memberName, zonesOf } from '../../core/cluster-map/index.js'
-import type {
-  MemberReport,
-  NodeCounts,
-  NodeOptions,
-  PartitionReport,
-  RelayedLink,
-  ReplicaRole
-} from '../../ports/index.js'
+import type { MemberReport, NodeCounts, PartitionReport, RelayedLink, ReplicaRole } from '../../ports/index.js'
 import { relayedOf } from '../../ports/index.js'
-import type { MemberHealth } from '../peers/member-health.js'
-import type { BootState } from '../persistence/boot.js'
-import type { Cluster } from '../cluster/cluster.js'
-import type { ClusterTime } from '../cluster/cluster-time.js'
 import type { DuplicateClusterDetector } from '../peers/duplicate-cluster-detector.js'
 import type { PeerManager } from '../peers/peer-manager.js'
-import type { RelayManager } from '../peers/relay-manager.js'
 import type { Gateway } from '../requests/gateway.js'
-import type { GroupCommit } from '../persistence/group-commit.js'
 import type { Replica } from '../replicas/replica/replica.js'
-import type { ReplicaSet } from '../replicas/replica-set.js'
 import type { Rebalancer } from '../coordinator/rebalancer.js'
 import { masterlessCount } from '../coordinator/tolerance.js'
 import type { MastersView, ToleranceView } from '../coordinator/tolerance.js'
 import type { TransactionService } from '../transactions/transaction-service.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
 import type { ReplicaTransferProgress } from './transfer-progress.js'
 import type { IntegrityReporter } from './integrity-reporter.js'
 
 /** The components and state of a node from which its status reports are built. */
-export interface NodeView {
-  readonly options: NodeOptions
-  readonly boot: BootState
-  readonly cluster: Cluster
-  readonly time: ClusterTime
+export interface NodeView extends ClusterContext {
   readonly peerManager: PeerManager
-  readonly replicas: ReplicaSet
   readonly gateway: Gateway
   readonly transactions: TransactionService
-  readonly commit: GroupCommit
-  readonly health: MemberHealth
-  readonly relayManager: RelayManager
   readonly duplicateClusters: DuplicateClusterDetector
   readonly rebalancer: Rebalancer
   readonly transferProgress: ReplicaTransferProgress
   readonly integrity: IntegrityReporter
-  readonly unstoredBytes: number
-  readonly rangeReadBytes: number
-  readonly logBytes: number
-  /**
-   * This node's addresses. Computed on demand, because libp2p takes longer for them than most reports take in total.
-   */
-  multiaddrs(): readonly Multiaddr[]
   readonly ports: { readonly recentLimitErrorCount?: () => number }
   readonly stopping: boolean
   readonly failed: string | undefined

@@ -30,7 +30,7 @@ export function statusReport(view: NodeView): StatusReport {
     coordinator: coordinatorOf(view),
     generation: view.boot.generation,
     uptimeMs: Math.round(view.nowMs - view.startedMs),
-    multiaddrs: view.multiaddrs(),
+    multiaddrs: view.transport.multiaddrs(),
     http: options.http,
     admitted: checkAdmission(view).ok,
     needsInvites: isClosed(cluster.map),
