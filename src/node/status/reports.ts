@@ -1,5 +1,5 @@
 import { unreachable } from '../../base/index.js'
-import type { MemberId } from '../../base/index.js'
+import type { MemberId, PartitionId } from '../../base/index.js'
 import { memberById, memberByPeer, memberName, zonesOf } from '../../core/cluster-map/index.js'
 import type { MemberReport, NodeCounts, PartitionReport, RelayedLink, ReplicaRole } from '../../ports/index.js'
 import { relayedOf } from '../../ports/index.js'
@@ -91,12 +91,11 @@ export function memberReports(view: NodeView): MemberReport[] {
   const { map } = cluster
   const replicasOf = (id: MemberId | undefined): number | undefined =>
     map && map.partitions.reduce((count, { replicas }) => count + Number(id !== undefined && replicas.includes(id)), 0)
-  const isLeaving = (id: MemberId | undefined): boolean =>
-    map !== undefined && id !== undefined && memberById(map, id)?.leaving === true
   for (const { record, sinceMs, rttMs, localHealth } of peerManager.membership.members()) {
-    const memberId = map && memberByPeer(map, record.peer)?.id // a revoked node has an id too
+    const member = map && memberByPeer(map, record.peer) // also finds a revoked node
+    const memberId = member?.id
     reports.set(record.peer, {
-      name: (memberId === undefined || map === undefined ? undefined : memberById(map, memberId)?.name) ?? record.name,
+      name: member?.name ?? record.name,
       peer: record.peer,
       memberId,
       health: cluster.entry.isRevoked(record.peer) ? 'dead' : record.health,
@@ -113,8 +112,8 @@ export function memberReports(view: NodeView): MemberReport[] {
       relayed: memberId === undefined ? [] : relayedOf(links, record.name),
       rttMs: rttMs === undefined ? undefined : Math.round(rttMs * 1000) / 1000,
       localHealth,
-      leaving: isLeaving(memberId),
-      ...zonesOf({ zone: map && memberByPeer(map, record.peer)?.zone }),
+      leaving: member?.leaving === true,
+      ...zonesOf({ zone: member?.zone }),
       revoked: cluster.entry.isRevoked(record.peer),
       replicas: replicasOf(memberId),
       ...(record.peer === options.peer && options.hasNoReplicas === true ? { hasNoReplicas: true } : {})
@@ -175,44 +174,29 @@ export function partitionReports({ cluster, peerManager, replicas, gateway, reba
   if (map === undefined) return []
   const nameOf = (id: MemberId | undefined): string | undefined =>
     id === undefined ? undefined : memberById(map, id)?.name
+  // Without a replica on this node, the master is known from the reports that masters send. In large clusters, only
+  // some members get these reports. The other members assume that the master is the peer that last responded to a
+  // request for the partition.
+  const remoteMasterOf = (id: PartitionId): MemberId | undefined => {
+    const hint = gateway.masterHint(id)
+    const known = rebalancer.reports.of(id)?.master ?? (hint === undefined ? undefined : cluster.memberOf(hint))
+    return known !== undefined && peerManager.isPresent(known) ? known : undefined
+  }
   return map.partitions.map(({ id, replicas: members }, partition) => {
-    const queue = replicas.queue(id)
-    const preferred = nameOf(members[0])
-    if (queue === undefined) {
-      // Without a replica on this node, the master is known from the reports that masters send. In large clusters, only
-      // some members get these reports. The other members assume that the master is the peer that last responded to a
-      // request for the partition.
-      const hint = gateway.masterHint(id)
-      const known = rebalancer.reports.of(id)?.master ?? (hint === undefined ? undefined : cluster.memberOf(hint))
-      const master = known !== undefined && peerManager.isPresent(known) ? nameOf(known) : undefined
-      return {
-        partition,
-        id,
-        master,
-        preferred,
-        role: 'none',
-        slaves: members.map(nameOf).filter((name) => name !== undefined && name !== master) as string[],
-        term: undefined,
-        commitIndex: undefined,
-        appliedIndex: undefined,
-        revision: undefined,
-        keyCount: undefined
-      }
-    }
-    const { replica, machine } = queue
-    const master = nameOf(replica.master)
+    const { replica, machine } = replicas.queue(id) ?? {}
+    const master = nameOf(replica === undefined ? remoteMasterOf(id) : replica.master)
     return {
       partition,
       id,
       master,
-      preferred,
-      role: roleOf(replica),
+      preferred: nameOf(members[0]),
+      role: replica === undefined ? 'none' : roleOf(replica),
       slaves: members.map(nameOf).filter((name): name is string => name !== undefined && name !== master),
-      term: replica.group.term,
-      commitIndex: replica.group.commitIndex,
-      appliedIndex: replica.group.appliedIndex,
-      revision: machine.revision,
-      keyCount: machine.counts.liveKeyCount
+      term: replica?.group.term,
+      commitIndex: replica?.group.commitIndex,
+      appliedIndex: replica?.group.appliedIndex,
+      revision: machine?.revision,
+      keyCount: machine?.counts.liveKeyCount
     }
   })
 }
