@@ -7,6 +7,7 @@ import type {
   RejectionCode
 } from '../../../protocols/cluster/index.js'
 import type { GivenZones } from './member-steps.js'
+import type { InitialShape } from './map.js'
 
 /**
  * How a node takes part in bootstrapping a cluster (`BOOTSTRAP.md`, "Bootstrap protocol"):
@@ -39,12 +40,11 @@ export interface BootstrapPeer extends BootstrapNode {
 }
 
 /** The settings that a process takes from its configuration; constant while the process runs. */
-export interface BootstrapSetup {
+export interface BootstrapSetup extends InitialShape {
   readonly role: BootstrapRole
   readonly ownName: NodeName
   readonly ownPeer: PeerId
   readonly ownZones?: GivenZones
-  readonly clusterName: string
   /**
    * All nodes that the configuration names, in its order. For a lone node, only its own name. Empty for a joiner
    * without a configuration file.
@@ -55,19 +55,6 @@ export interface BootstrapSetup {
    * same meaning.
    */
   readonly configuration: string
-  readonly partitionCount: number
-  /** Whether the number of partitions is `auto`, so that it grows with the cluster. */
-  readonly hasAutoPartitions?: boolean
-  /**
-   * For each partition, positions in `names`, the preferred master first. Undefined if the configuration does not place
-   * the replicas.
-   */
-  readonly replicaSets: ReadonlyArray<readonly number[]> | undefined
-  /**
-   * How many replicas each partition should have, if the cluster places them automatically. Ignored if the
-   * configuration places the replicas.
-   */
-  readonly replicaCount: number
   /** The cluster version with which this node would bootstrap a cluster. Default: 1. */
   readonly clusterVersion?: number
   /**

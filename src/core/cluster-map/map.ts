@@ -21,19 +21,9 @@ import {
   type MapPartition
 } from '../../../protocols/cluster/index.js'
 
-/** Input for a new cluster's first map. */
-export interface BootstrapPlan {
-  readonly clusterId: ClusterId
+/** The settings of a new cluster that come from the configuration. */
+export interface InitialShape {
   readonly clusterName: string
-  /**
-   * The names of the nodes (at least one), in the order of the configuration file. The first node is the bootstrap
-   * member, which creates the map.
-   */
-  readonly names: readonly NodeName[]
-  /** The peer ids of the nodes that have joined so far, including the bootstrap member, by name. */
-  readonly bound: ReadonlyMap<NodeName, PeerId>
-  /** The zones of the nodes that have joined so far (`bound`), by name. Default: none. */
-  readonly zones?: ReadonlyMap<NodeName, GivenZones | undefined>
   /** The number of partitions, a power of two. */
   readonly partitionCount: number
   /** Whether the number of partitions is `auto`, so that `partitionCount` is only the initial one. */
@@ -46,6 +36,20 @@ export interface BootstrapPlan {
   readonly replicaSets: ReadonlyArray<readonly number[]> | undefined
   /** How many replicas of each partition the cluster maintains automatically. Ignored if `replicaSets` is given. */
   readonly replicaCount: number
+}
+
+/** Input for a new cluster's first map. */
+export interface BootstrapPlan extends InitialShape {
+  readonly clusterId: ClusterId
+  /**
+   * The names of the nodes (at least one), in the order of the configuration file. The first node is the bootstrap
+   * member, which creates the map.
+   */
+  readonly names: readonly NodeName[]
+  /** The peer ids of the nodes that have joined so far, including the bootstrap member, by name. */
+  readonly bound: ReadonlyMap<NodeName, PeerId>
+  /** The zones of the nodes that have joined so far (`bound`), by name. Default: none. */
+  readonly zones?: ReadonlyMap<NodeName, GivenZones | undefined>
   /** The highest cluster version that all the nodes which have joined so far (`bound`) support. Default: 1. */
   readonly clusterVersion?: number
 }
