@@ -92,14 +92,24 @@ export interface EncodedNodeRecord {
 export type NumberRecord = number
 
 /**
- * The promises that this node has made to other nodes while a cluster was being bootstrapped (src/core/cluster-map).
+ * What this node has proposed and accepted while a cluster was being bootstrapped (src/core/cluster-map). The record is
+ * durable before a message that relies on it is sent.
  */
 export interface BootstrapRecord {
-  /** The cluster id that this node has proposed. */
+  /**
+   * The only cluster id that this node ever proposes. Set only on the node that the configuration file lists first.
+   */
   readonly proposed: ClusterId | undefined
-  /** The cluster id that this node has accepted. */
+  /**
+   * The cluster id that this node has accepted. A proposal of another cluster replaces it only if the proposal names it
+   * in `supersedes`, and then needs the acceptance of all nodes. Cleared if the proposer withdraws the cluster.
+   */
   readonly accepted: ClusterId | undefined
-  /** The id of another cluster that may have been bootstrapped. */
+  /**
+   * The id of a competing cluster that might already have been bootstrapped. The first-listed node sets it when it
+   * learns of such a cluster. Any other node sets it to the cluster that it had accepted before, when it accepts a
+   * different one. While it is set, all nodes have to accept a proposal, not only a majority.
+   */
   readonly contender: ClusterId | undefined
   /** How many proposals this node has made with `--expect`. */
   readonly round?: number

@@ -11,10 +11,10 @@ import {
   type ClusterMap,
   type BootstrapPromise
 } from '../../../protocols/cluster/index.js'
+import type { BootstrapRecord } from '../../../protocols/disk/index.js'
 import type {
   BootstrapPeer,
   BootstrapEffect,
-  BootstrapRecord,
   BootstrapSetup,
   BootstrapStep,
   ExpectingPhase,

@@ -1,4 +1,5 @@
 import { assert, type ClusterId, type NodeName, type PeerId } from '../../base/index.js'
+import type { BootstrapRecord } from '../../../protocols/disk/index.js'
 import { requestMap, send } from './bootstrap-effects.js'
 import { createInitialMap } from './map.js'
 import {
@@ -7,7 +8,6 @@ import {
   type BootstrapEffect,
   type BootstrapInput,
   type BootstrapPhase,
-  type BootstrapRecord,
   type BootstrapSetup,
   type BootstrapState,
   type BootstrapStep,

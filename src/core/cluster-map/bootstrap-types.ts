@@ -1,11 +1,6 @@
 import type { ClusterId, NodeName, PeerId } from '../../base/index.js'
-import type {
-  ClusterMap,
-  ClusterMessage,
-  BootstrapPromise,
-  BootstrapStatus,
-  RejectionCode
-} from '../../../protocols/cluster/index.js'
+import type { ClusterMap, ClusterMessage, BootstrapStatus, RejectionCode } from '../../../protocols/cluster/index.js'
+import type { BootstrapRecord } from '../../../protocols/disk/index.js'
 import type { GivenZones } from './member-steps.js'
 import type { InitialShape } from './map.js'
 
@@ -69,38 +64,6 @@ export interface BootstrapSetup extends InitialShape {
     /** For each partition, the positions in `members` of its first replicas, the preferred master first. */
     readonly place: (members: readonly BootstrapNode[]) => ReadonlyArray<readonly number[]>
   }
-}
-
-/**
- * A node's stored state in the protocol that bootstraps a cluster: what it has proposed and accepted. The record is
- * durable before a message that relies on it is sent.
- */
-export interface BootstrapRecord {
-  /**
-   * The only cluster id that this node ever proposes. Set only on the node that is listed first in the configuration
-   * file.
-   */
-  readonly proposed: ClusterId | undefined
-  /**
-   * The cluster id that this node has accepted. A proposal of another cluster replaces this id only if the proposal
-   * names it in `supersedes`. Such a proposal needs the acceptance of all nodes, not just of a majority. Cleared if the
-   * proposer withdraws the accepted cluster.
-   */
-  readonly accepted: ClusterId | undefined
-  /**
-   * The id of a competing cluster that was proposed and might already have been bootstrapped. The node listed first in
-   * the configuration sets this field when it learns of such a cluster. Any other node sets it to the cluster that it
-   * had accepted before, when it accepts a different one. While this field is set, all nodes have to accept a proposal,
-   * not only a majority.
-   */
-  readonly contender: ClusterId | undefined
-  /** How many proposals this node has made as an `expecting` node. Absent if it has made none. */
-  readonly round?: number
-  /**
-   * Only on an `expecting` node: the first cluster map of the cluster that this node has accepted (`accepted`), and its
-   * promises to join that cluster, one for each node that proposed the map (at least one).
-   */
-  readonly promised?: { readonly map: ClusterMap; readonly promises: readonly BootstrapPromise[] }
 }
 
 /** The bootstrap state that this node reads from its disk when it starts. */

@@ -1,12 +1,12 @@
 import { assert, unreachable, type ClusterId, type PeerId } from '../../base/index.js'
 import { validateClusterMap, type RejectionCode } from '../../../protocols/cluster/index.js'
+import type { BootstrapRecord } from '../../../protocols/disk/index.js'
 import { reject, requestMap, send } from './bootstrap-effects.js'
 import { INITIAL_EXPECTING_PHASE, stepExpecting } from './bootstrap-expected.js'
 import { describeDifference } from './bootstrap-report.js'
 import type {
   BootstrapEffect,
   BootstrapInput,
-  BootstrapRecord,
   BootstrapSetup,
   BootstrapState,
   BootstrapStep,

@@ -10,6 +10,7 @@ import {
 import type {
   Block,
   BucketEffects,
+  Change,
   CommandResult,
   Commit,
   Effects,
@@ -35,7 +36,7 @@ import { idempotencyRecordKey, isExpiryRecord, parseRecordKey, recordText } from
 import { hasExpired, locateKey, EntryWriteSet, valueBytesOf } from './entry-write-set.js'
 import type { KeyLocation } from './entry-write-set.js'
 import type { Tombstones } from './tombstones.js'
-import type { KvChange, KvPatch, KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
+import type { KvPatch, KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
 import type { BucketOf } from './write-bucket.js'
 import { applyCommitRecord } from './pending-commits.js'
 
@@ -80,7 +81,7 @@ export class EntryApplier {
    * The key changes that the log entry has made, for delivery to watches. Undefined unless the option `listsChanges` is
    * set.
    */
-  readonly changes: KvChange[] | undefined
+  readonly changes: Change[] | undefined
   readonly #counts: PartitionCounters
   readonly #records: EntryWriteSet
   readonly #options: EntryOptions
@@ -208,7 +209,7 @@ export class EntryApplier {
       throw new DecodeError("a program's effects were made for an earlier state: the replica state is damaged")
     this.revision = revision
     const { deletions, expiries } = this.#options.tombstones
-    const changes: KvChange[] | undefined = this.changes && []
+    const changes: Change[] | undefined = this.changes && []
     for (const { key, patch, typeTag, expiresAtMs, keepsRevision, isSilent, revisionOffsets = UNBATCHED } of keys) {
       const keyRevision = toRevision(revision - revisionOffsets[revisionOffsets.length - 1]!)
       const keyBucket = otherBuckets.length === 0 ? bucket : this.#options.bucketOf(key)
@@ -365,7 +366,7 @@ export class EntryApplier {
   }
 
   #list(
-    changes: KvChange[],
+    changes: Change[],
     { bucket, database, key }: KeyLocation,
     stored: StoredValue | undefined,
     after: StoredValue | undefined,
@@ -374,7 +375,7 @@ export class EntryApplier {
   ): void {
     const fits = this.#previousBytes + valueBytesOf(stored) <= PREVIOUS_BYTES_MAX
     if (fits) this.#previousBytes += valueBytesOf(stored)
-    let previous: KvChange['previous'] = fits ? previousOf(stored) : 'omitted'
+    let previous: Change['previous'] = fits ? previousOf(stored) : 'omitted'
     if (stored !== undefined && hasExpired(stored, timeMs)) {
       changes.push({ kind: 'expired', bucket, lastBucket: bucket, database, key, revision, previous })
       previous = undefined
@@ -461,7 +462,7 @@ export class EntryApplier {
  * A key's previous value for watchers, or `omitted` if it is a collection or unreadable. A damaged value must not keep
  * its key from being replaced or deleted just because someone watches it.
  */
-function previousOf(stored: StoredValue | undefined): KvChange['previous'] {
+function previousOf(stored: StoredValue | undefined): Change['previous'] {
   try {
     return stored?.typeTag === undefined ? stored?.value : 'omitted'
   } catch {

@@ -51,30 +51,6 @@ export interface KvPatch {
   readonly revision: Revision
 }
 
-/** A change as watchers see it. Changes with the same revision were made by one command. */
-export interface KvChange {
-  readonly kind: 'set' | 'delete' | 'expired' | 'cleared'
-  /**
-   * The first bucket affected. For a key, this and `lastBucket` are the key's bucket. For a clear of database 0, they
-   * bound the cleared range.
-   */
-  readonly bucket: Bucket
-  readonly lastBucket: Bucket
-  readonly database: number
-  /** The key that has changed. Empty if the change is the clearing of a database (`cleared`). */
-  readonly key: Uint8Array
-  readonly revision: Revision
-  /** The new value. Only in a `set` of a string; a collection has its type instead. */
-  readonly value?: Uint8Array
-  readonly typeTag?: number
-  readonly expiresAtMs?: number
-  /**
-   * The value before the change, if the key existed. It is `omitted` for a collection, and once the log entry has
-   * reached its byte limit for previous values.
-   */
-  readonly previous: Uint8Array | 'omitted' | undefined
-}
-
 /**
  * `misrouted` means that another partition owns the key's hash bucket. Nothing was changed, and the request can be sent
  * to that partition.

@@ -3,10 +3,10 @@ import { describeBootstrap, ownStatus, startBootstrap, stepBootstrap } from '../
 import type {
   BootstrapPeer,
   BootstrapInput,
-  BootstrapRecord,
   BootstrapSetup,
   BootstrapState
 } from '../../../src/core/cluster-map/index.js'
+import type { BootstrapRecord } from '../../../src/core/disk-format/index.js'
 import type { Model } from './explorer.js'
 import { NO_PROMISES, setupOf } from './harness.js'
 import { InternTable } from './bootstrap-model.js'

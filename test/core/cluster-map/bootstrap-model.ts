@@ -3,12 +3,12 @@ import {
   startBootstrap,
   stepBootstrap,
   type BootstrapInput,
-  type BootstrapRecord,
   type BootstrapSetup,
   type BootstrapState,
   type BootstrapStep,
   type ExpectingInput
 } from '../../../src/core/cluster-map/index.js'
+import type { BootstrapRecord } from '../../../src/core/disk-format/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { NO_PROMISES, nodeName, peerOf, setupOf } from './harness.js'
 

@@ -5,10 +5,10 @@ import {
   stepBootstrap,
   type BootstrapEffect,
   type BootstrapInput,
-  type BootstrapRecord,
   type BootstrapSetup,
   type BootstrapState
 } from '../../../src/core/cluster-map/index.js'
+import type { BootstrapRecord } from '../../../src/core/disk-format/index.js'
 import type { ClusterMap, RejectionCode } from '../../../protocols/cluster/index.js'
 import { NO_PROMISES, clusterIdOf, summarizeEffects, nodeName, peerOf, setupOf } from './harness.js'
 

@@ -6,14 +6,10 @@ import {
   type NodeName,
   type PeerId
 } from '../../../src/base/index.js'
+import type { BootstrapRecord } from '../../../src/core/disk-format/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { createInitialMap } from '../../../src/core/cluster-map/index.js'
-import type {
-  BootstrapEffect,
-  BootstrapRecord,
-  BootstrapRole,
-  BootstrapSetup
-} from '../../../src/core/cluster-map/index.js'
+import type { BootstrapEffect, BootstrapRole, BootstrapSetup } from '../../../src/core/cluster-map/index.js'
 
 export const NO_PROMISES: BootstrapRecord = { proposed: undefined, accepted: undefined, contender: undefined }
 

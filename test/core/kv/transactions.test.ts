@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import type { Check, CommandEntry, LoggedWrite, Operation, Transaction } from '../../../protocols/kv/index.js'
+import type { Change, Check, CommandEntry, LoggedWrite, Operation, Transaction } from '../../../protocols/kv/index.js'
 import { BUCKET_COUNT, emptySlice, toBucket, toEpoch, toRevision } from '../../../src/base/index.js'
 import type { Bucket } from '../../../src/base/index.js'
 import {
@@ -13,7 +13,7 @@ import {
   recordText,
   valueRecordKey
 } from '../../../src/core/kv/index.js'
-import type { AppliedResult, KvChange, KvWrite, ValueReader } from '../../../src/core/kv/index.js'
+import type { AppliedResult, KvWrite, ValueReader } from '../../../src/core/kv/index.js'
 import { expect, suite } from '../../harness.js'
 import { from, key, peerId } from './harness.js'
 
@@ -39,7 +39,7 @@ class InMemoryPartition {
   readonly records = new Map<string, KvWrite>()
   readonly read: ValueReader = (_bucket, _key, text) => this.records.get(text)?.value
   state: KvState
-  changes: readonly KvChange[] = []
+  changes: readonly Change[] = []
   sequence = 0
 
   constructor(idempotencyBytesMax = 1 << 20) {
