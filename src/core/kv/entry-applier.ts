@@ -399,28 +399,13 @@ export class EntryApplier {
     const cleared = this.#counts.clear(which, { first, last })
     for (const database of cleared.keys()) this.#options.tombstones.deletions.add(database, undefined, this.revision)
     const revision = cleared.size === 0 ? this.revision : this.#nextRevision()
-    for (const { bucket, database } of this.changes === undefined ? [] : this.#counts.entries.databases) {
-      if (database !== 0 && cleared.has(database))
-        this.changes?.push({
-          kind: 'cleared',
-          bucket,
-          lastBucket: bucket,
-          database,
-          key: NO_KEY,
-          revision,
-          previous: undefined
-        })
+    const listClear = (database: number, bucket: Bucket, lastBucket: Bucket): void => {
+      this.changes?.push({ kind: 'cleared', bucket, lastBucket, database, key: NO_KEY, revision, previous: undefined })
     }
-    if (cleared.has(0))
-      this.changes?.push({
-        kind: 'cleared',
-        bucket: first,
-        lastBucket: last,
-        database: 0,
-        key: NO_KEY,
-        revision,
-        previous: undefined
-      })
+    for (const { bucket, database } of this.changes === undefined ? [] : this.#counts.entries.databases) {
+      if (database !== 0 && cleared.has(database)) listClear(database, bucket, bucket)
+    }
+    if (cleared.has(0)) listClear(0, first, last)
     return { kind: 'cleared', revision, keyCount: [...cleared.values()].reduce((sum, count) => sum + count, 0), last }
   }
 
