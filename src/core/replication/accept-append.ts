@@ -1,4 +1,4 @@
-import { DecodeError, toLogIndex, toTerm } from '../../base/index.js'
+import { toLogIndex, toTerm, unlessUndecodable } from '../../base/index.js'
 import type { LogIndex, Term } from '../../base/index.js'
 import { decodeConfiguration } from '../../../protocols/replication/index.js'
 import type { ReplicationMessage } from '../../../protocols/replication/index.js'
@@ -89,12 +89,5 @@ function findMalformation({ term, prevIndex, prevTerm, entries }: AppendMessage)
  * Whether a configuration can be decoded. An unreadable one must not be appended, because the replica would not know
  * its group's voters.
  */
-function isReadable(configuration: Uint8Array): boolean {
-  try {
-    decodeConfiguration(configuration)
-    return true
-  } catch (error) {
-    if (error instanceof DecodeError) return false
-    throw error
-  }
-}
+const isReadable = (configuration: Uint8Array): boolean =>
+  unlessUndecodable(() => decodeConfiguration(configuration)) !== undefined

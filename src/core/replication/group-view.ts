@@ -5,6 +5,7 @@ import { followerView, type FollowerView } from './progress.js'
 import type { ReplicaState } from './replica-state.js'
 import type { RoleStateMachine } from './role-state-machine.js'
 import type { SnapshotPosition } from './snapshot-offer.js'
+import type { LeaderRole } from './leader-role.js'
 
 /**
  * The read-only part of `ReplicationGroup`: what one replica knows of itself and of its Raft group. Times are in ms of
@@ -17,6 +18,11 @@ export class GroupView {
   constructor(state: ReplicaState, roles: RoleStateMachine) {
     this.#state = state
     this.#roles = roles
+  }
+
+  get #leading(): LeaderRole | undefined {
+    const role = this.#roles.current
+    return role.role === 'leader' ? role : undefined
   }
 
   get role(): 'leader' | 'follower' | 'candidate' | 'pre-candidate' {
@@ -138,8 +144,7 @@ export class GroupView {
    * Whether this replica leads and has committed an entry of its term. From then on, it knows the group's commit index.
    */
   get isLeaderReady(): boolean {
-    const role = this.#roles.current
-    return role.role === 'leader' && role.isReady
+    return this.#leading?.isReady === true
   }
 
   /**
@@ -167,15 +172,12 @@ export class GroupView {
    * `lastIndex` if they need none, or if this replica does not lead.
    */
   get neededIndex(): LogIndex {
-    const {
-      log: { lastIndex, startIndex },
-      nowMs
-    } = this.#state
-    const role = this.#roles.current
-    let needed = lastIndex
-    if (role.role !== 'leader') return needed
+    const { log, nowMs } = this.#state
+    const role = this.#leading
+    let needed = log.lastIndex
+    if (role === undefined) return needed
     for (const follower of role.followers) {
-      const from = follower.neededFrom(startIndex, nowMs)
+      const from = follower.neededFrom(log.startIndex, nowMs)
       if (from !== undefined && from < needed) needed = from
     }
     return needed
@@ -186,27 +188,21 @@ export class GroupView {
    * entry.
    */
   get neededBy(): MemberId | undefined {
-    const {
-      log: { startIndex, lastIndex },
-      nowMs
-    } = this.#state
-    const role = this.#roles.current
+    const { log, nowMs } = this.#state
+    const role = this.#leading
     const { neededIndex } = this
-    return role.role !== 'leader' || neededIndex === lastIndex
+    return role === undefined || neededIndex === log.lastIndex
       ? undefined
-      : [...role.followers].find((follower) => follower.neededFrom(startIndex, nowMs) === neededIndex)?.member
+      : [...role.followers].find((follower) => follower.neededFrom(log.startIndex, nowMs) === neededIndex)?.member
   }
 
   /** Whether a follower that has replied within an election timeout still needs entries up to `index`. */
   isNeededByResponsiveFollower(index: LogIndex): boolean {
-    const {
-      log: { startIndex },
-      nowMs
-    } = this.#state
-    const role = this.#roles.current
-    if (role.role !== 'leader') return false
+    const { log, nowMs } = this.#state
+    const role = this.#leading
+    if (role === undefined) return false
     return [...role.followers].some(
-      (follower) => !follower.isUnreachable(nowMs) && (follower.neededFrom(startIndex, nowMs) ?? index) < index
+      (follower) => !follower.isUnreachable(nowMs) && (follower.neededFrom(log.startIndex, nowMs) ?? index) < index
     )
   }
 
@@ -215,8 +211,8 @@ export class GroupView {
    * lead.
    */
   get fullMembers(): readonly MemberId[] {
-    const role = this.#roles.current
-    if (role.role !== 'leader') return []
+    const role = this.#leading
+    if (role === undefined) return []
     const full = [...role.followers].filter(({ freeSpace }) => freeSpace !== 'ample').map(({ member }) => member)
     return this.#state.freeSpace === 'ample' ? full : [this.#state.self, ...full]
   }
@@ -230,14 +226,13 @@ export class GroupView {
 
   /** Whether this leader knows of a member that has lost its log or its votes. */
   get isAnyLogLost(): boolean {
-    const role = this.#roles.current
-    return role.role === 'leader' && role.isAnyLogLost
+    return this.#leading?.isAnyLogLost === true
   }
 
   /** What this leader knows of its followers. Empty if this replica does not lead. */
   get followers(): readonly FollowerView[] {
-    const role = this.#roles.current
-    if (role.role !== 'leader') return []
+    const role = this.#leading
+    if (role === undefined) return []
     const { learners } = this.#state
     return [...role.followers].map((progress) =>
       followerView(progress, learners.includes(progress.member), role.isCaughtUp(progress))
@@ -246,7 +241,7 @@ export class GroupView {
 
   /** Whether this replica leads and is transferring leadership. It then accepts no proposals. */
   get isTransferringLeadership(): boolean {
-    return this.#roles.current.role === 'leader' && this.#roles.current.leadershipTransfer.isInProgress
+    return this.#leading?.leadershipTransfer.isInProgress === true
   }
 
   /**
@@ -254,8 +249,7 @@ export class GroupView {
    * allowed.
    */
   get hasFreeSpace(): boolean {
-    const role = this.#roles.current
-    return role.role === 'leader' && role.hasFreeSpace
+    return this.#leading?.hasFreeSpace === true
   }
 
   /**
@@ -263,8 +257,7 @@ export class GroupView {
    * aside for deletions.
    */
   get hasReserve(): boolean {
-    const role = this.#roles.current
-    return role.role === 'leader' && role.hasReserve
+    return this.#leading?.hasReserve === true
   }
 
   /**
@@ -272,14 +265,12 @@ export class GroupView {
    * quorum. Clients' writes must then be rejected.
    */
   get needsFullLog(): boolean {
-    const role = this.#roles.current
-    return role.role === 'leader' && role.needsFullLog
+    return this.#leading?.needsFullLog === true
   }
 
   /** Whether this leader is sending a snapshot to a follower, which will need the log entries after the snapshot. */
   get isSendingSnapshot(): boolean {
-    const role = this.#roles.current
-    return role.role === 'leader' && role.isSendingSnapshot
+    return this.#leading?.isSendingSnapshot === true
   }
 
   /**
