@@ -63,7 +63,7 @@ export interface CatchUpSchedulerParts {
   readonly heads: HeadRevisionReader
   readonly owner: WatchOwner & { readonly timeline: Timeline }
   /** Queues `work` to run inside a turn of the main loop. */
-  soon(work: () => void): void
+  readonly soon: (work: () => void) => void
 }
 
 /**

@@ -36,11 +36,11 @@ export interface WatchManagerParts {
   readonly pulls: ChangeHistoryClient
   readonly store: Pick<StoreApi, 'scan' | 'transact'>
   /** Reads the newest revision of a bucket's partition, and calls back in a later iteration of the node's main loop. */
-  readHead(bucket: Bucket, done: (response: HeadResponse) => void): void
+  readonly readHead: (bucket: Bucket, done: (response: HeadResponse) => void) => void
   /** These buckets are being watched, so their history has to be kept. */
   markWatched(range: BucketRange): void
   /** Queues `work` to run inside an iteration of the node's main loop. */
-  soon(work: () => void): void
+  readonly soon: (work: () => void) => void
 }
 
 /**
@@ -64,20 +64,10 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
     this.#parts = parts
     this.#queuesBytesMax = watchQueuesBytesMax
     this.#list = new WatchList(watchesBytesMax)
-    this.#heads = new HeadRevisionReader((bucket, done) => {
-      parts.readHead(bucket, done)
-    })
+    this.#heads = new HeadRevisionReader(parts.readHead)
     this.#feed = new LiveFeed(parts.pulls, this)
     this.#catchUps = new CatchUpScheduler(
-      {
-        feed: this.#feed,
-        pulls: parts.pulls,
-        heads: this.#heads,
-        owner: this,
-        soon: (work) => {
-          parts.soon(work)
-        }
-      },
+      { feed: this.#feed, pulls: parts.pulls, heads: this.#heads, owner: this, soon: parts.soon },
       watchQueuesBytesMax
     )
   }

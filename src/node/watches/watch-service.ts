@@ -1,7 +1,7 @@
 import type { Bucket, BucketRange, KvErrorDetail, PartitionId, PeerId } from '../../base/index.js'
 import { partitionAt, recoveryCountOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
-import type { ChangeSpan, PullResponse, WatchMessage } from '../../../protocols/kv/index.js'
+import type { ChangeSpan, WatchMessage } from '../../../protocols/kv/index.js'
 import { rejectCall, createStoreApi } from '../../ports/index.js'
 import type { DiskUse, StoreCall } from '../../ports/index.js'
 import type { OwnWatches } from '../operations/expiry/watched-keys.js'
@@ -62,15 +62,9 @@ export class WatchService implements ChangeListener, OwnWatches {
         store: createStoreApi((call) => {
           turn.input({ kind: 'store', call })
         }),
-        readHead: (bucket, done) => {
-          this.#readHead(bucket, done)
-        },
-        markWatched: (range) => {
-          this.#markWatched(range)
-        },
-        soon: (work) => {
-          this.#soon(work)
-        }
+        readHead: (bucket, done) => this.#readHead(bucket, done),
+        markWatched: (range) => this.#markWatched(range),
+        soon: (work) => this.#soon(work)
       },
       options.tuning
     )
@@ -143,13 +137,7 @@ export class WatchService implements ChangeListener, OwnWatches {
     const { nowMs } = this.#node.turn
     if (message.kind === 'pull') this.#server.pull(from, message, nowMs)
     else if (message.kind === 'keep-history') this.#watched.merge(message.watched, nowMs)
-    else this.#onResponse(from, message)
-  }
-
-  #onResponse(from: PeerId, response: PullResponse): void {
-    this.#work.push(() => {
-      this.#pulls.onResponse(from, response)
-    })
+    else this.#work.push(() => this.#pulls.onResponse(from, message))
   }
 
   onPeerAccepted(peer: PeerId): void {
