@@ -1,12 +1,14 @@
+import { Prng } from '../../base/index.js'
 import type { MemberId, PeerId } from '../../base/index.js'
 import type { ClusterView } from '../context/cluster-view.js'
 import type { NodeContext } from '../context/node-context.js'
 import { buildMessage } from './rpc-dispatcher.js'
 import type { Access, RpcReply, RpcHandler, RpcRequest, RpcDispatcher, RpcName } from './rpc-dispatcher.js'
 import type { Call, Schedule } from './pending-call-table.js'
-import { PendingCallTable } from './pending-call-table.js'
+import { createIdGenerator, PendingCallTable } from './pending-call-table.js'
 
-interface Declaration<Name extends RpcName> extends Access, Schedule {
+interface Declaration<Name extends RpcName>
+  extends Access, Pick<Schedule, 'everyMs'>, Partial<Pick<Schedule, 'nextId' | 'startMode'>> {
   readonly callback: RpcHandler<Name, PeerId>
   /** Receives replies that arrive after the broadcast request has stopped waiting for them. */
   readonly onLateReply?: (member: MemberId, reply: RpcReply<Name> & { readonly id: number }, nowMs: number) => void
@@ -40,7 +42,8 @@ export class BroadcastRpc<Name extends RpcName> {
     this.#cluster = node.cluster
     this.#calls = calls
     this.#name = name
-    this.#open = new PendingCallTable(declared)
+    const nextId = createIdGenerator(new Prng(`${node.options.seed}/${name}`).uint32() + 1)
+    this.#open = new PendingCallTable({ nextId, startMode: 'at-once', ...declared })
     calls.addTicks(this)
     calls.onRequest(name, declared, declared.callback)
     calls.onReply(name, (reply, member, nowMs) => {

@@ -29,7 +29,6 @@ export class MapSynchronizer {
       from: 'trusted',
       nextId: createIdGenerator(new Prng(`${options.seed}/epochs`).uint32() + 1),
       everyMs: RETRY_EVERY_MS,
-      startMode: 'at-once',
       callback: ({ epoch }, from, reply, nowMs) => {
         // Only sending the map is costly, so requests with an equal epoch are not rate-limited.
         if (epoch !== cluster.epoch && calls.limits.allows(from, nowMs, 'epoch-request')) cluster.compare(from, epoch)

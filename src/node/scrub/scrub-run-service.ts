@@ -1,4 +1,4 @@
-import { Prng, unlessUndecodable } from '../../base/index.js'
+import { unlessUndecodable } from '../../base/index.js'
 import type { MemberId } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
 import { parseRecordKey } from '../../core/kv/index.js'
@@ -6,7 +6,6 @@ import type { ClusterMap, ScrubFinding, ScrubProgress } from '../../../protocols
 import type { ScrubResponse, ScrubbedMember, ScrubFindingReport } from '../../ports/index.js'
 import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
 import { BroadcastRpc } from '../calls/broadcast-rpc.js'
-import { createIdGenerator } from '../calls/pending-call-table.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Scrubber } from './scrubber.js'
 
@@ -30,9 +29,7 @@ export class ScrubRunService {
     this.#rpc = new BroadcastRpc(node, calls, 'scrub', {
       from: 'members',
       cost: 'own',
-      nextId: createIdGenerator(new Prng(`${node.options.seed}/scrub`).uint32() + 1),
       everyMs: RETRY_EVERY_MS,
-      startMode: 'at-once',
       callback: ({ run, ageMs }, _from, reply, nowMs) => reply({ progress: scrubber.expedite(run, ageMs, nowMs) })
     })
   }

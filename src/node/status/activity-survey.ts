@@ -1,10 +1,8 @@
-import { Prng } from '../../base/index.js'
 import type { MemberId } from '../../base/index.js'
 import type { ClusterMap, NodeActivity } from '../../../protocols/cluster/index.js'
 import type { ActivityCallback, ActivityReport } from '../../ports/index.js'
 import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
 import { BroadcastRpc } from '../calls/broadcast-rpc.js'
-import { createIdGenerator } from '../calls/pending-call-table.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { RequestMeter } from '../requests/request-meter.js'
 import { activityReport } from './activity-report.js'
@@ -52,9 +50,7 @@ export class ActivitySurvey {
     this.#rpc = new BroadcastRpc(node, calls, 'activity', {
       from: 'trusted',
       cost: 'own',
-      nextId: createIdGenerator(new Prng(`${node.options.seed}/activity`).uint32() + 1),
       everyMs: Infinity,
-      startMode: 'at-once',
       callback: (_request, _from, reply, nowMs) => {
         if (node.cluster.map !== undefined) reply({ activity: this.#ownActivity(node.cluster.map, nowMs) })
       },

@@ -1,11 +1,9 @@
-import { Prng } from '../../base/index.js'
 import type { MemberId } from '../../base/index.js'
 import { NAMED_CLIENT_OVERHEAD_BYTES, NAMED_CLIENTS_SIZE_BYTES_MAX } from '../../../protocols/cluster/index.js'
 import type { NamedClient } from '../../../protocols/cluster/index.js'
 import type { NamedClientsReport } from '../../ports/index.js'
 import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
 import { BroadcastRpc } from '../calls/broadcast-rpc.js'
-import { createIdGenerator } from '../calls/pending-call-table.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { selectMembersToSurvey } from './survey.js'
 
@@ -37,9 +35,7 @@ export class ClientSurvey {
     this.#rpc = new BroadcastRpc(node, calls, 'clients', {
       from: 'trusted',
       cost: 'own',
-      nextId: createIdGenerator(new Prng(`${node.options.seed}/clients`).uint32() + 1),
       everyMs: RETRY_EVERY_MS,
-      startMode: 'at-once',
       callback: ({ bytesMax }, _from, reply) => reply({ clients: firstOf(own(), bytesMax) })
     })
     calls.addTicks(this)

@@ -1,8 +1,6 @@
-import { Prng } from '../../base/index.js'
 import { LimitError } from '../../core/redis/index.js'
 import type { KillReport, KillTarget } from '../../ports/index.js'
 import { BroadcastRpc } from '../calls/broadcast-rpc.js'
-import { createIdGenerator } from '../calls/pending-call-table.js'
 import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
 import type { NodePorts } from '../context/node-context.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
@@ -25,9 +23,7 @@ export class KillService {
     this.#rpc = new BroadcastRpc(node, calls, 'kill', {
       from: 'trusted',
       cost: 'own',
-      nextId: createIdGenerator(new Prng(`${node.options.seed}/kill`).uint32() + 1),
       everyMs: Infinity,
-      startMode: 'at-once',
       callback: (target, _from, reply) =>
         reply({ count: target.filters.length === 0 ? this.#killProgram(target) : this.#killClients(target) })
     })

@@ -1,10 +1,8 @@
-import { Prng } from '../../../base/index.js'
 import type { MemberId } from '../../../base/index.js'
 import { WATCHED_BYTES_MAX, WATCHED_COUNT_MAX } from '../../../../protocols/cluster/index.js'
 import type { WatchedKeys } from '../../../../protocols/cluster/index.js'
 import type { RpcDispatcher } from '../../calls/rpc-dispatcher.js'
 import { BroadcastRpc } from '../../calls/broadcast-rpc.js'
-import { createIdGenerator } from '../../calls/pending-call-table.js'
 import type { ClusterContext } from '../../peers/cluster-context.js'
 
 /** How long a master waits for the members to reply with their watched keys, in ms. */
@@ -34,9 +32,7 @@ export class WatchedKeysRpc {
     this.#rpc = new BroadcastRpc(node, calls, 'watched', {
       from: 'members',
       cost: 'own',
-      nextId: createIdGenerator(new Prng(`${node.options.seed}/watched`).uint32() + 1),
       everyMs: Infinity,
-      startMode: 'at-once',
       callback: (_request, _from, reply) => {
         reply({ watched: this.#own() })
       }
