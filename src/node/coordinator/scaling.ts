@@ -65,10 +65,10 @@ export interface ScalingParts {
   readonly validator: MapChangeValidator
 }
 
-/** An attempt to merge two adjacent partitions. */
-interface MergeAttempt {
-  readonly right: PlacedPartition
-  readonly left: MapPartition
+/** What one check of a running plan works on. */
+interface PlanCheck {
+  readonly map: ClusterMap
+  readonly plan: ScalePlan
   readonly progress: PlanProgress
   readonly nowMs: number
 }
@@ -119,15 +119,15 @@ export class ScalePlanExecutor {
   nextCommands(map: ClusterMap, plan: ScalePlan, nowMs: number): readonly MapCommand[] {
     const progress = this.#updateProgress(map, plan, nowMs)
     progress.waitingFor = ''
-    const goal = goalOf(plan)
-    const sizeGoal = BUCKET_COUNT / goal.partitionCount
+    const check = { map, plan, progress, nowMs }
+    const sizeGoal = BUCKET_COUNT / goalOf(plan).partitionCount
     const hasMerge = map.partitions.some(({ merge }) => merge !== undefined)
     let commands: readonly MapCommand[]
     if (!hasMerge && map.partitions.some((partition) => bucketCountOf(partition) > sizeGoal))
-      commands = this.#split(map, plan, goal, { progress, nowMs })
+      commands = this.#split(check)
     else if (hasMerge || map.partitions.some((partition) => bucketCountOf(partition) < sizeGoal))
-      commands = this.#merge(map, plan, goal, progress, nowMs)
-    else commands = this.#move(map, plan, goal, progress, nowMs)
+      commands = this.#merge(check)
+    else commands = this.#move(check)
     if (progress.waitingFor === '') progress.waitingFor = this.#nextStep(map)
     if (mayTimeOut(plan) && nowMs - progress.advancedMs >= this.#stallMsMax) {
       return [
@@ -175,17 +175,15 @@ export class ScalePlanExecutor {
    * - Moves of partitions that are being merged. The cluster map rejects them, and they could keep the command that
    * ends the merge from getting into the map's Raft log.
    */
-  #placeReplicas(map: ClusterMap, plan: ScalePlan, how: 'repair' | 'balance', nowMs: number): readonly MapCommand[] {
+  #placeReplicas(check: PlanCheck, how: 'repair' | 'balance'): readonly MapCommand[] {
+    const { map, plan, nowMs } = check
     const { placement } = this.#parts
     const commands = placement.placeReplicas(map, placement.candidates(map, nowMs), how, nowMs)
     return commands.filter((command) => {
       const partition = command.kind === 'place' ? partitionById(map, command.partition) : undefined
       if (command.kind !== 'place' || partition === undefined) return true
       if (isMerging(map, partition.position)) return false
-      return (
-        plan.state === 'running' ||
-        hasSameReplicas(this.#reachable(map, plan, command.to, [partition], nowMs), command.to)
-      )
+      return plan.state === 'running' || hasSameReplicas(this.#reachable(check, command.to, [partition]), command.to)
     })
   }
 
@@ -211,12 +209,9 @@ export class ScalePlanExecutor {
   }
 
   /** Splits all partitions with one command. This moves no data: every master splits its own partition. */
-  #split(
-    map: ClusterMap,
-    plan: ScalePlan,
-    goal: ClusterShape,
-    { progress, nowMs }: { readonly progress: PlanProgress; readonly nowMs: number }
-  ): readonly MapCommand[] {
+  #split(check: PlanCheck): readonly MapCommand[] {
+    const { map, plan, progress, nowMs } = check
+    const goal = goalOf(plan)
     const unsettled = this.#unsettled(map)
     // Each `split` command halves the largest partitions once. The next one waits until all partitions are settled,
     // that is, until their masters have reported the desired replicas and buckets.
@@ -224,14 +219,14 @@ export class ScalePlanExecutor {
     if (unsettled.length === 0)
       return [{ kind: 'split', partitionCount: Math.min(goal.partitionCount, (2 * BUCKET_COUNT) / largest) }]
     progress.waitingFor = this.#whyUnsettled(map, unsettled)
-    const repairs = map.replicaCount !== PLACED_BY_FILE ? this.#placeReplicas(map, plan, 'repair', nowMs) : undefined
+    const repairs = map.replicaCount !== PLACED_BY_FILE ? this.#placeReplicas(check, 'repair') : undefined
     if (repairs !== undefined && (repairs.length > 0 || plan.state === 'running')) return repairs
     const { placement } = this.#parts
     const candidates = placement.candidates(map, nowMs)
     const findInfeasible = placement.createFeasibilityCheck(map, nowMs)
     return unsettled.flatMap((partition): MapCommand[] => {
       const reachableOf = (members: readonly MemberId[]): readonly MemberId[] =>
-        this.#reachable(map, plan, members, [partition], nowMs)
+        this.#reachable(check, members, [partition])
       const infeasibleMemberOf = (members: readonly MemberId[]): MemberId | undefined =>
         findInfeasible(partition, members) ?? members.find((member) => !reachableOf(members).includes(member))
       const kept = placement.padWithVoters(map, partition, reachableOf(partition.replicas), nowMs)
@@ -252,15 +247,10 @@ export class ScalePlanExecutor {
     })
   }
 
-  #merge(
-    map: ClusterMap,
-    plan: ScalePlan,
-    goal: ClusterShape,
-    progress: PlanProgress,
-    nowMs: number
-  ): readonly MapCommand[] {
-    const commands: MapCommand[] =
-      map.replicaCount !== PLACED_BY_FILE ? [...this.#placeReplicas(map, plan, 'repair', nowMs)] : []
+  #merge(check: PlanCheck): readonly MapCommand[] {
+    const { map, plan, progress, nowMs } = check
+    const goal = goalOf(plan)
+    const commands: MapCommand[] = map.replicaCount !== PLACED_BY_FILE ? [...this.#placeReplicas(check, 'repair')] : []
     const repaired = new Set(
       commands.map((command) => (command.kind === 'place' ? command.partition : SYSTEM_PARTITION))
     )
@@ -275,7 +265,7 @@ export class ScalePlanExecutor {
       const left = right === undefined ? undefined : mergeTarget(map, right)
       if (right === undefined || left === undefined) continue
       if (right.merge !== undefined) {
-        const decision = this.#decide(map, plan, { right, left, progress, nowMs })
+        const decision = this.#decide(check, left, right)
         if (decision !== undefined) commands.push(decision)
         continue
       }
@@ -296,17 +286,15 @@ export class ScalePlanExecutor {
       const infeasibleMemberOf = (to: readonly MemberId[]): MemberId | undefined =>
         findInfeasible(left, to) ?? findInfeasible(right, to)
       const leftOutOf = (to: readonly MemberId[]): MemberId | undefined =>
-        to.find((member) => !this.#reachable(map, plan, to, [left, right], nowMs).includes(member))
+        to.find((member) => !this.#reachable(check, to, [left, right]).includes(member))
       const placed =
         goal.replicaCount !== PLACED_BY_FILE
           ? this.#chooseMergeMembers(map, [left, right], candidates, (to) => infeasibleMemberOf(to) ?? leftOutOf(to))
           : (groupAt(goal, left.range.first) ?? left.replicas)
-      const target = this.#reachable(map, plan, placed, [left, right], nowMs)
+      const target = this.#reachable(check, placed, [left, right])
       // Postpone a merge that would leave fewer than three replicas, if another member is present or expected back. A
       // plan that is being cancelled does not wait, because it has to finish.
-      const isThirdAwaited = candidates.some(
-        (member) => !target.includes(member) && this.#isAwaited(map, plan, member, nowMs)
-      )
+      const isThirdAwaited = candidates.some((member) => !target.includes(member) && this.#isAwaited(check, member))
       if (plan.state === 'running' && isThirdAwaited && target.length < Math.min(placed.length, SAFE_VOTER_COUNT)) {
         progress.waitingFor = `${placed
           .filter((member) => !target.includes(member))
@@ -323,12 +311,12 @@ export class ScalePlanExecutor {
         continue
       }
       if (misplaced.length > 0) {
-        const moves = this.#placeOn(map, misplaced, target, progress)
+        const moves = this.#placeOn(check, misplaced, target)
         if (moves.length > 0 && mayMove(misplaced, target)) commands.push(...moves)
         continue
       }
       if (sealedCount >= SEALS_MAX) continue
-      const blocker = this.#findBlocker(map, plan, right, target, nowMs)
+      const blocker = this.#findBlocker(check, right, target)
       if (blocker !== undefined)
         progress.waitingFor = `${blocker}, and partitions merge only while all their replicas follow`
       else if (nowMs < (this.#retries.get(id)?.untilMs ?? 0))
@@ -374,7 +362,8 @@ export class ScalePlanExecutor {
    * The coordinator's next cluster map command for merging the partition `right` into its left neighbour, or undefined
    * if the partitions' masters have to act first.
    */
-  #decide(map: ClusterMap, plan: ScalePlan, { right, left, progress, nowMs }: MergeAttempt): MapCommand | undefined {
+  #decide(check: PlanCheck, left: MapPartition, right: PlacedPartition): MapCommand | undefined {
+    const { map, progress, nowMs } = check
     const { id: partition, merge, range } = right
     if (merge === undefined) return undefined
     const { epoch } = merge
@@ -399,9 +388,7 @@ export class ScalePlanExecutor {
       this.#parts.availability.isPresent(member) &&
       this.#lagging.findSealBlocker(map, right, member) === undefined &&
       nowMs - sinceMs < SEALED_MS_MAX / 2
-    if (
-      seal?.unconfirmed.every((member) => !this.#isAwaited(map, plan, member, nowMs) && !mayConfirm(member)) === true
-    ) {
+    if (seal?.unconfirmed.every((member) => !this.#isAwaited(check, member) && !mayConfirm(member)) === true) {
       this.#lagging.recordStoredSeal(right.replicas, seal.unconfirmed)
       return { kind: 'commit-merge', partition, epoch, sealedAt: seal.at }
     }
@@ -419,7 +406,7 @@ export class ScalePlanExecutor {
    * waits at most `stallMsMax` for a member that is absent or does not store what it is sent, because no other plan can
    * begin before the cancellation is complete.
    */
-  #isAwaited(map: ClusterMap, plan: ScalePlan, member: MemberId, nowMs: number): boolean {
+  #isAwaited({ map, plan, nowMs }: PlanCheck, member: MemberId): boolean {
     const waitMsMax = plan.state === 'cancelling' ? this.#stallMsMax : undefined
     return (
       this.#parts.availability.isAwaited(map, member, nowMs, waitMsMax) &&
@@ -431,15 +418,10 @@ export class ScalePlanExecutor {
    * Before a merge, a partition is sealed. Checks whether every member that the merge has to wait for is likely to
    * store that entry. Returns undefined if so, and otherwise the blocker, as text for operators.
    */
-  #findBlocker(
-    map: ClusterMap,
-    plan: ScalePlan,
-    partition: MapPartition,
-    members: readonly MemberId[],
-    nowMs: number
-  ): string | undefined {
+  #findBlocker(check: PlanCheck, partition: MapPartition, members: readonly MemberId[]): string | undefined {
+    const { map, plan } = check
     for (const member of members) {
-      if (!this.#isAwaited(map, plan, member, nowMs)) continue
+      if (!this.#isAwaited(check, member)) continue
       if (!this.#parts.availability.isPresent(member)) return `${memberName(map, member)} cannot be reached`
       // Wait for a replica that is still being copied only if the scaling plan is running. A plan that is being
       // cancelled does not wait, because the copy may never complete.
@@ -457,13 +439,8 @@ export class ScalePlanExecutor {
    * members of the first partition. If the configuration file dictates the placement, a running plan leaves no member
    * out: it waits for all of them until it is cancelled.
    */
-  #reachable(
-    map: ClusterMap,
-    plan: ScalePlan,
-    target: readonly MemberId[],
-    partitions: readonly MapPartition[],
-    nowMs: number
-  ): readonly MemberId[] {
+  #reachable(check: PlanCheck, target: readonly MemberId[], partitions: readonly MapPartition[]): readonly MemberId[] {
+    const { plan } = check
     if (plan.state === 'running' && goalOf(plan).replicaCount === PLACED_BY_FILE) return target
     const isDone = (member: MemberId): boolean =>
       partitions.every(({ id, replicas }) => {
@@ -473,26 +450,22 @@ export class ScalePlanExecutor {
         // whole group has the desired roles: the master removes old members only after the learners have all data.
         return hasDesiredRole(roles, desired, member) && (roles.voters.includes(member) || hasSameRoles(roles, desired))
       })
-    const reachable = target.filter((member) => isDone(member) || this.#isAwaited(map, plan, member, nowMs))
+    const reachable = target.filter((member) => isDone(member) || this.#isAwaited(check, member))
     if (reachable.length > 0) return reachable
     const [first] = partitions
     return first === undefined ? target : (this.#parts.reports.of(first.id)?.voters ?? first.replicas)
   }
 
-  #move(
-    map: ClusterMap,
-    plan: ScalePlan,
-    goal: ClusterShape,
-    progress: PlanProgress,
-    nowMs: number
-  ): readonly MapCommand[] {
-    const unsettled = this.#unsettled(map).filter((partition) => !this.#mayStayUnsettled(map, plan, partition, nowMs))
+  #move(check: PlanCheck): readonly MapCommand[] {
+    const { map, plan, progress } = check
+    const goal = goalOf(plan)
+    const unsettled = this.#unsettled(map).filter((partition) => !this.#mayStayUnsettled(check, partition))
     // An automatic split only repairs replicas, and leaves balancing until after its plan has ended. So a stalled
     // balancing move cannot hold up the plan.
     const commands =
       goal.replicaCount !== PLACED_BY_FILE
-        ? this.#placeReplicas(map, plan, plan.isAutomatic === true ? 'repair' : 'balance', nowMs)
-        : this.#placeGroups(map, plan, unsettled, { progress, nowMs })
+        ? this.#placeReplicas(check, plan.isAutomatic === true ? 'repair' : 'balance')
+        : this.#placeGroups(check, unsettled)
     if (commands.length > 0) return commands
     if (unsettled.length > 0) progress.waitingFor = this.#whyUnsettled(map, unsettled)
     return unsettled.length === 0 && progress.waitingFor === '' ? [{ kind: 'finish', epoch: plan.epoch }] : []
@@ -504,35 +477,28 @@ export class ScalePlanExecutor {
    * partition's desired members. The coordinator then continues the move after the plan has ended. If the configuration
    * file dictates the placement, the coordinator would not do that, so the result is false.
    */
-  #mayStayUnsettled(map: ClusterMap, plan: ScalePlan, { id, range, replicas }: MapPartition, nowMs: number): boolean {
+  #mayStayUnsettled(check: PlanCheck, { id, range, replicas }: MapPartition): boolean {
+    const { map, plan } = check
     const slice = this.#parts.reports.of(id)?.slice
     const hasBuckets = slice?.range.last === range.last && slice.seal === undefined
     return (
       plan.state === 'cancelling' &&
       map.replicaCount !== PLACED_BY_FILE &&
       hasBuckets &&
-      replicas.some((member) => !this.#isAwaited(map, plan, member, nowMs))
+      replicas.some((member) => !this.#isAwaited(check, member))
     )
   }
 
-  #placeGroups(
-    map: ClusterMap,
-    plan: ScalePlan,
-    inFlight: readonly MapPartition[],
-    { progress, nowMs }: { readonly progress: PlanProgress; readonly nowMs: number }
-  ): MapCommand[] {
+  #placeGroups(check: PlanCheck, inFlight: readonly MapPartition[]): MapCommand[] {
+    const { map, plan } = check
     const commands: MapCommand[] = []
     const mayMove = this.#parts.placement.throttle(map, inFlight)
     for (const partition of map.partitions) {
-      const target = this.#reachable(
-        map,
-        plan,
-        groupAt(goalOf(plan), partition.range.first) ?? partition.replicas,
-        [partition],
-        nowMs
-      )
+      const target = this.#reachable(check, groupAt(goalOf(plan), partition.range.first) ?? partition.replicas, [
+        partition
+      ])
       if (isSameList(partition.replicas, target)) continue
-      const moves = this.#placeOn(map, [partition], target, progress)
+      const moves = this.#placeOn(check, [partition], target)
       if (moves.length > 0 && mayMove([partition], target)) commands.push(...moves)
     }
     return commands
@@ -543,10 +509,9 @@ export class ScalePlanExecutor {
    * all members that would get a new replica are present.
    */
   #placeOn(
-    map: ClusterMap,
+    { map, progress }: PlanCheck,
     partitions: readonly MapPartition[],
-    target: readonly MemberId[],
-    progress: PlanProgress
+    target: readonly MemberId[]
   ): MapCommand[] {
     const absent = target.find(
       (member) =>
