@@ -170,7 +170,7 @@ export class Coordinator {
       this.#fullDisks.report(placement, this.#nowMs)
       if (this.#isCoordinating) {
         for (const member of placement.silent ?? []) {
-          if (this.#isOutOfReach(placement, member)) this.links.report(master, member, this.#checkedMs)
+          if (this.#isOutOfReach(placement, member)) this.links.report([master, member], this.#checkedMs)
         }
         for (const member of placement.unusable ?? [])
           this.#unusable.report({ partition: placement.partition, member }, this.#checkedMs)

@@ -8,8 +8,8 @@ const MINUTE_MS = 60_000
 suite('broken links between members', ({ test }) => {
   test('count for both ends, until a minute after the last report', () => {
     const links = new BrokenLinkTracker(0)
-    links.report(A, B, 0)
-    links.report(B, A, 1000)
+    links.report([A, B], 0)
+    links.report([B, A], 1000)
     links.tick(MINUTE_MS)
     expect.equal([links.unreachableFrom(A), links.unreachableFrom(B), links.unreachableFrom(C)], [[B], [A], []])
     links.tick(MINUTE_MS + 1000)
@@ -21,7 +21,7 @@ suite('broken links between members', ({ test }) => {
     const heldMs: number[] = []
     let nowMs = 0
     for (let trial = 0; trial < 8; trial++) {
-      links.report(A, B, nowMs)
+      links.report([A, B], nowMs)
       const saidMs = nowMs
       for (links.tick(nowMs); links.unreachableFrom(A).length > 0; links.tick(nowMs)) nowMs += 1000
       heldMs.push(nowMs - saidMs)
@@ -33,19 +33,19 @@ suite('broken links between members', ({ test }) => {
       [1, 2, 4, 8, 16, 32, 60, 60].map((minutes) => minutes * MINUTE_MS)
     )
     links.tick(nowMs + 60 * MINUTE_MS)
-    links.report(A, B, nowMs + 60 * MINUTE_MS)
+    links.report([A, B], nowMs + 60 * MINUTE_MS)
     links.tick(nowMs + 61 * MINUTE_MS)
     expect.equal(links.unreachableFrom(A), [])
   })
 
   test('count as working as soon as the two members connect, until they are reported again', () => {
     const links = new BrokenLinkTracker(5 * MINUTE_MS)
-    links.report(A, B, 0)
-    links.report(A, C, 0)
+    links.report([A, B], 0)
+    links.report([A, C], 0)
     links.tick(1000)
-    links.onConnected(B, A)
+    links.markResolved([B, A])
     expect.equal([links.unreachableFrom(A), links.unreachableFrom(B)], [[C], []])
-    links.report(A, B, 5 * MINUTE_MS)
+    links.report([A, B], 5 * MINUTE_MS)
     links.tick(6 * MINUTE_MS)
     expect.equal(links.unreachableFrom(B), [A])
   })
@@ -54,8 +54,8 @@ suite('broken links between members', ({ test }) => {
     const links = new BrokenLinkTracker(5 * MINUTE_MS)
     for (let nowMs = 0; nowMs <= 1000; nowMs += 100) {
       links.tick(nowMs)
-      links.onConnected(A, B)
-      links.report(A, B, nowMs)
+      links.markResolved([A, B])
+      links.report([A, B], nowMs)
     }
     expect.equal(links.unreachableFrom(A), [B])
     links.tick(MINUTE_MS + 1000)
