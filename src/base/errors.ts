@@ -231,5 +231,8 @@ export function describeKvError(detail: KvErrorDetail): string {
 /** The message of an error, or any other thrown value as a string. */
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
+/** The error of a node that has no cluster map. */
+export const NO_CLUSTER_MAP = { code: 'not_ready', reason: 'it has not found its cluster yet' } as const
+
 /** The error of a node that has no capacity for a request now. The client may try again after a second. */
 export const overloaded = (reason: string): KvErrorDetail => ({ code: 'overloaded', reason, retryAfterSeconds: 1 })

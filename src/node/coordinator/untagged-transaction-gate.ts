@@ -1,3 +1,4 @@
+import { NO_CLUSTER_MAP, overloaded } from '../../base/index.js'
 import type { GateOutcome, UntaggedGate } from '../context/untagged-gate.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { MapChangeProposer } from './map-change-proposer.js'
@@ -60,7 +61,7 @@ export class UntaggedTransactionGate implements UntaggedGate {
       callback(outcome)
     } else if (this.#waiters.length >= options.tuning.requestsMax) {
       const reason = `${this.#waiters.length} transactions are waiting for the coordinator already`
-      callback({ code: 'overloaded', reason, retryAfterSeconds: 1 })
+      callback(overloaded(reason))
     } else {
       const deadlineMs = turn.nowMs + timeoutMs
       this.#waiters.push({ deadlineMs, callback })
@@ -111,7 +112,7 @@ export class UntaggedTransactionGate implements UntaggedGate {
 
   #describeWait(): string {
     return this.#node.cluster.map === undefined
-      ? 'it has not found its cluster yet'
+      ? NO_CLUSTER_MAP.reason
       : 'the first transaction on keys without a common tag must be recorded in the cluster map, and the coordinator did not respond in time'
   }
 }

@@ -1,5 +1,5 @@
 /** Helpers for scans, counts and clears. These concern a range of buckets, which several partitions may share. */
-import { toBucket } from '../../base/index.js'
+import { NO_CLUSTER_MAP, toBucket } from '../../base/index.js'
 import type { Bucket, BucketRange, KvErrorDetail } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
 import { ALL_BUCKETS } from '../../core/disk-format/index.js'
@@ -30,7 +30,7 @@ export interface StoreContext extends ClusterContext {
 
 /** Returns the error for a call to a node without a cluster map, or undefined if there is a map. */
 export const checkMapKnown = ({ map }: ClusterView): KvErrorDetail | undefined =>
-  map === undefined ? { code: 'not_ready', reason: 'it has not found its cluster yet' } : undefined
+  map === undefined ? NO_CLUSTER_MAP : undefined
 
 export const failure = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
 

@@ -1,4 +1,4 @@
-import { describeCause, outcomeByCode, toBucket } from '../../base/index.js'
+import { describeCause, outcomeByCode, overloaded, toBucket } from '../../base/index.js'
 import type { Bucket, BucketRange, KvErrorDetail } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { blockBucket, encodeSavedKeys, plainBlock } from '../../../protocols/kv/index.js'
@@ -199,12 +199,7 @@ export class ClearOperation {
     done: StepDone,
     take: (result: StoreResult) => KvErrorDetail | undefined
   ): void {
-    if (options === undefined)
-      done({
-        code: 'overloaded',
-        reason: 'the deadline passed before all partitions were contacted',
-        retryAfterSeconds: 1
-      })
+    if (options === undefined) done(overloaded('the deadline passed before all partitions were contacted'))
     else
       this.#node.gateway.command(
         bucket,

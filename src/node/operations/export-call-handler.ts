@@ -2,7 +2,7 @@
  * Handles a backup client's calls: makes a replica freeze its data as an export, and fetches pages of that export from
  * the replica's node. Keeps no state between calls.
  */
-import { toBucket } from '../../base/index.js'
+import { overloaded, toBucket } from '../../base/index.js'
 import { ALL_BUCKETS } from '../../core/disk-format/index.js'
 import { HELD_CURSOR_BYTES_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { HeldQuery, HoldResult } from '../../../protocols/kv/index.js'
@@ -80,8 +80,7 @@ export class ExportCallHandler {
         const { response } = done.result
         if (response.kind === 'exported') respond({ kind: 'held-all', exports: response.exports.map(this.#describe) })
         // The client retries, not the gateway, because each attempt locks the other partitions.
-        else if (response.kind === 'rejected')
-          respond(failure({ code: 'overloaded', reason: response.reason, retryAfterSeconds: 1 }))
+        else if (response.kind === 'rejected') respond(failure(overloaded(response.reason)))
         else respond(failure({ code: 'internal', reason: `a node responded to a backup with "${response.kind}"` }))
       },
       this.#node.turn.nowMs
@@ -119,13 +118,7 @@ export class ExportCallHandler {
     if (holder?.peer === undefined || (holder.id !== selfMember && !peerManager.isPresent(holder.id)))
       return respond(gone('its node cannot be reached'))
     if (this.fetching.count >= FETCHING_COUNT_MAX)
-      return respond(
-        failure({
-          code: 'overloaded',
-          reason: `${FETCHING_COUNT_MAX} pages of backups are being read`,
-          retryAfterSeconds: 1
-        })
-      )
+      return respond(failure(overloaded(`${FETCHING_COUNT_MAX} pages of backups are being read`)))
     const query: HeldQuery = {
       kind: 'held',
       exportNumber: Number(exportNumber),
@@ -155,9 +148,7 @@ export class ExportCallHandler {
 
 function toResponse(result: RequestResult): ExportResponse {
   if (result.kind === 'failed')
-    return result.code === 'overloaded'
-      ? failure({ code: 'overloaded', reason: result.reason, retryAfterSeconds: 1 })
-      : gone(result.reason)
+    return result.code === 'overloaded' ? failure(overloaded(result.reason)) : gone(result.reason)
   if (result.kind !== 'query' || result.result.kind !== 'held')
     return failure({ code: 'internal', reason: `a node responded to the read of an export with "${result.kind}"` })
   const { keys, checksum, cursor } = result.result

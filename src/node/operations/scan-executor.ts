@@ -1,3 +1,4 @@
+import { NO_CLUSTER_MAP } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { validateDatabase, readableKey, SCAN_LIMIT_MAX } from '../../ports/index.js'
@@ -27,7 +28,7 @@ export class ScanExecutor {
     const { clusterId } = cluster
     const error = validateRequest(request) ?? checkMapKnown(cluster)
     if (error !== undefined || clusterId === undefined) {
-      callback(failure(error ?? { code: 'not_ready', reason: 'it has not found its cluster yet' }))
+      callback(failure(error ?? NO_CLUSTER_MAP))
       return
     }
     const first = firstPageOf(request)

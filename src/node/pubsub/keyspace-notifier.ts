@@ -1,4 +1,4 @@
-import { keyText } from '../../base/index.js'
+import { keyText, overloaded } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import { NOTIFICATION_FLAGS_DEFAULT } from '../../ports/index.js'
 import type { KeyChange, Topic, WatchEvent, WatchReader, WatchTarget } from '../../ports/index.js'
@@ -103,7 +103,7 @@ export class KeyspaceNotifier {
     ).length
     if (this.#namedCount + count <= countMax) return undefined
     const reason = `its clients may subscribe to at most ${countMax} channels and patterns of keyspace notifications; use one pattern for many keys`
-    return { code: 'overloaded', reason, retryAfterSeconds: 1 }
+    return overloaded(reason)
   }
 
   /** A topic has got its first subscriber on this node, or has lost its last. */

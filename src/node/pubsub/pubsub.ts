@@ -1,3 +1,4 @@
+import { overloaded } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import type { ProgramMessage } from '../../../protocols/kv/index.js'
 import { PAYLOAD_BYTES_MAX, TOPIC_NAME_BYTES_MAX } from '../../../protocols/pubsub/index.js'
@@ -30,11 +31,7 @@ const CONFIRM_MS_MAX = 2000
  * ms.
  */
 const SCRIPT_MATCHES_MAX = 200_000
-const QUEUE_FULL: KvErrorDetail = {
-  code: 'overloaded',
-  reason: 'too many publications wait to be sent to another node',
-  retryAfterSeconds: 1
-}
+const QUEUE_FULL = overloaded('too many publications wait to be sent to another node')
 
 /** A pub/sub API call that cannot complete until other nodes have responded or caught up. */
 interface Waiter {

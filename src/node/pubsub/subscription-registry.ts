@@ -1,3 +1,4 @@
+import { overloaded } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import { SUBSCRIPTION_COUNT_MAX } from '../../../protocols/pubsub/index.js'
 import type { Publication, Subscriber, Topic } from '../../ports/index.js'
@@ -7,7 +8,6 @@ import type { TopicEntry, TopicRegistry } from './topic-registry.js'
 
 const TOPICS_PER_SUBSCRIBER_MAX = 50_000
 
-const overloaded = (reason: string): KvErrorDetail => ({ code: 'overloaded', reason, retryAfterSeconds: 1 })
 const TOO_MANY_TOPICS: KvErrorDetail = {
   code: 'bad_request',
   field: 'channels',

@@ -1,4 +1,4 @@
-import { unlessUndecodable } from '../../base/index.js'
+import { NO_CLUSTER_MAP, unlessUndecodable } from '../../base/index.js'
 import type { MemberId } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
 import { parseRecordKey } from '../../core/kv/index.js'
@@ -41,8 +41,7 @@ export class ScrubRunService {
   request(given: number | undefined, nowMs: number, callback: (response: ScrubResponse) => void): void {
     const { cluster, time, health } = this.#node
     const { map, selfMember } = cluster
-    if (map === undefined)
-      return callback({ kind: 'failed', detail: { code: 'not_ready', reason: 'it has not found its cluster yet' } })
+    if (map === undefined) return callback({ kind: 'failed', detail: NO_CLUSTER_MAP })
     if (selfMember === undefined) {
       const reason = 'this node holds no replicas; send the request to one that does'
       return callback({ kind: 'failed', detail: { code: 'bad_request', field: 'address', reason } })

@@ -1,3 +1,4 @@
+import { overloaded } from '../../base/index.js'
 import type { Bucket, KvErrorDetail } from '../../base/index.js'
 import { ResourceBudget, limitWithin, ownHolder, RESOURCES } from '../../ports/index.js'
 import type { WatchReader, WatchRequest } from '../../ports/index.js'
@@ -68,7 +69,7 @@ export class WatchList {
     if (error !== undefined) return error
     const targets = distinctTargets(request.targets)
     if (!this.#bytes.take(request.requester?.client ?? this.#own, bytesOf(targets)))
-      return { code: 'overloaded', reason: `it has ${this.size} watches`, retryAfterSeconds: 1 }
+      return overloaded(`it has ${this.size} watches`)
     const own = scopeOf(targets)
     const group = this.#groups.get(nameOf(own)) ?? { scope: own, watches: new Set(), markAtMs }
     const watch = new Watch(request, targets, group.scope, new ReaderQueue(reader, this.queued))

@@ -1,3 +1,4 @@
+import { NO_CLUSTER_MAP } from '../../base/index.js'
 import type { Bucket, BucketRange, KvErrorDetail, PartitionId, PeerId } from '../../base/index.js'
 import { partitionAt, recoveryCountOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
@@ -129,7 +130,7 @@ export class WatchService implements ChangeListener, OwnWatches {
 
   #checkAdmission(): KvErrorDetail | undefined {
     if (this.#node.turn.isStopping) return { code: 'stopping' }
-    return this.#map === undefined ? { code: 'not_ready', reason: 'it has not found its cluster yet' } : undefined
+    return this.#map === undefined ? NO_CLUSTER_MAP : undefined
   }
 
   /** Handles a watch-related message from another node, or from this one. */

@@ -1,3 +1,4 @@
+import { overloaded } from '../../../base/index.js'
 import type { Bucket, KvErrorDetail, Revision } from '../../../base/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import { bytesOf, encodeReply, NO_ARRAY } from '../../../core/redis/index.js'
@@ -162,7 +163,7 @@ export class BlockingCommandRunner {
   #validate({ keys }: BlockingRequest): KvErrorDetail | undefined {
     // Blocked commands get half of the request limit. The rest is for the commands that will wake them.
     if (2 * this.#waitCount >= this.#node.options.tuning.requestsMax)
-      return { code: 'overloaded', reason: `${this.#all.size} commands are blocked`, retryAfterSeconds: 1 }
+      return overloaded(`${this.#all.size} commands are blocked`)
     if (keys.length > WAIT_KEY_COUNT_MAX)
       return { code: 'bad_request', field: 'keys', reason: `a command can wait for at most ${WAIT_KEY_COUNT_MAX}` }
     let error: KvErrorDetail | undefined

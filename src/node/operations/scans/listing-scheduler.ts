@@ -1,4 +1,4 @@
-import { FairQueue } from '../../../base/index.js'
+import { FairQueue, overloaded } from '../../../base/index.js'
 import type { BucketRange } from '../../../base/index.js'
 import { ResourceBudget, ownHolder, RESOURCES } from '../../../ports/index.js'
 import type { Failed, Requester } from '../../../ports/index.js'
@@ -94,11 +94,8 @@ export class ListingScheduler {
     work: (done: (response: Result) => void) => void
   ): void {
     const client = requester?.client ?? this.#own
-    const overloaded = (): Failed => ({
-      kind: 'failed',
-      detail: { code: 'overloaded', reason: `${this.#budget.held} scans are waiting`, retryAfterSeconds: 1 }
-    })
-    if (!this.#budget.take(client, 1)) return callback(overloaded())
+    const rejection = (): Failed => ({ kind: 'failed', detail: overloaded(`${this.#budget.held} scans are waiting`) })
+    if (!this.#budget.take(client, 1)) return callback(rejection())
     const end = (given: Result | Failed): void => {
       this.#budget.release(client, 1)
       callback(given)
@@ -115,7 +112,7 @@ export class ListingScheduler {
           this.#running.delete(listing)
           this.#startWaiting()
         }),
-      reject: () => end(overloaded())
+      reject: () => end(rejection())
     }
     this.#waiting.add(listing.queue, listing)
     this.#startWaiting()
