@@ -1,4 +1,5 @@
 export * from '../../protocols/types/index.js'
+export * from './append-to.js'
 export * from './backoff.js'
 export * from './batching-rule.js'
 export * from './binary-heap.js'

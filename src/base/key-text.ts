@@ -24,3 +24,13 @@ export function textHash(text: string): number {
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
   return (hash ^ (hash >>> 13)) >>> 2
 }
+
+/** Byte order. For short keys this loop is faster than `Buffer.compare`, which calls into C++. */
+export function compareKeys(one: Uint8Array, other: Uint8Array): number {
+  const length = Math.min(one.length, other.length)
+  for (let at = 0; at < length; at++) {
+    const difference = one[at]! - other[at]!
+    if (difference !== 0) return difference
+  }
+  return one.length - other.length
+}

@@ -1,5 +1,5 @@
 import type { BucketRange, MemberId, PartitionId, Term } from '../../base/index.js'
-import { SYSTEM_PARTITION, toTerm } from '../../base/index.js'
+import { appendTo, SYSTEM_PARTITION, toTerm } from '../../base/index.js'
 import { nextPartitionId } from '../../core/cluster-map/index.js'
 import { recoveryTerm } from '../../core/replication/index.js'
 import type { ClusterMap, GroupReplica, MapCommand, MapMember, MapPartition } from '../../../protocols/cluster/index.js'
@@ -17,17 +17,13 @@ interface SurvivingReplica extends GroupReplica {
  * from the surviving replicas.
  */
 export class RecoveryPlanner {
-  readonly #byPartition = new Map<PartitionId, readonly SurvivingReplica[]>()
+  readonly #byPartition = new Map<PartitionId, SurvivingReplica[]>()
   readonly #newest = new Map<PartitionId, SurvivingReplica>()
 
   /** @param reported the replicas that each remaining member has */
   constructor(reported: Iterable<readonly [MemberId, readonly GroupReplica[]]>) {
     for (const [member, replicas] of reported) {
-      for (const replica of replicas)
-        this.#byPartition.set(replica.partition, [
-          ...(this.#byPartition.get(replica.partition) ?? []),
-          { ...replica, member }
-        ])
+      for (const replica of replicas) appendTo(this.#byPartition, replica.partition, { ...replica, member })
     }
     for (const [partition, replicas] of this.#byPartition) {
       const [newest] = replicas

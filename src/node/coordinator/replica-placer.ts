@@ -1,3 +1,4 @@
+import { appendTo } from '../../base/index.js'
 import type { MemberId, PartitionId } from '../../base/index.js'
 import {
   goalOf,
@@ -161,8 +162,7 @@ export class ReplicaPlacer {
       // receives the replica. So the move is left out of `arriving`, and that member may receive other partitions.
       if (this.#lacksAbleVoters(partition.id)) return
       for (const member of partition.replicas)
-        if (!hasDesiredRole(placement, rolesOf(partition.replicas), member))
-          arriving.set(member, [...(arriving.get(member) ?? []), index])
+        if (!hasDesiredRole(placement, rolesOf(partition.replicas), member)) appendTo(arriving, member, index)
     })
     const stalled = new Set(
       partitions.flatMap((partition, index) => (busy.has(index) && this.#isStalled(partition) ? [index] : []))

@@ -1,4 +1,4 @@
-import { assert, DecodeError, Semaphore, toBucket, unlessUndecodable } from '../../base/index.js'
+import { appendTo, assert, compareKeys, DecodeError, Semaphore, toBucket, unlessUndecodable } from '../../base/index.js'
 import type { Bucket, BucketRange, Revision } from '../../base/index.js'
 import {
   DATA_KEY_OVERHEAD_BYTES,
@@ -7,7 +7,7 @@ import {
   decodeValueHeader,
   decodeValueRecord
 } from '../../core/disk-format/index.js'
-import { compareBytes, STRING_TAG, storedValue } from '../../../protocols/kv/index.js'
+import { STRING_TAG, storedValue } from '../../../protocols/kv/index.js'
 import type { StoredValue, WriteBuffer } from '../../core/kv/index.js'
 import type {
   Completion,
@@ -233,7 +233,7 @@ export class RangeReader {
 function collectUnflushed(writeBuffer: FrozenState['writeBuffer'], reads: readonly BucketRead[]): Unflushed[][] {
   const found = reads.map((read) => ({ read, writes: [] as Unflushed[] }))
   const byBucket = new Map<Bucket, typeof found>()
-  for (const each of found) byBucket.set(each.read.bucket, [...(byBucket.get(each.read.bucket) ?? []), each])
+  for (const each of found) appendTo(byBucket, each.read.bucket, each)
   for (const { read, writes } of found)
     for (const block of writeBuffer.blocksOf(read.bucket))
       block.forEachRecord((key, stored) => {
@@ -252,9 +252,6 @@ function collectUnflushed(writeBuffer: FrozenState['writeBuffer'], reads: readon
       .filter(({ key }, at) => at === writes.length - 1 || compareKeys(key, writes[at + 1]!.key) !== 0)
   )
 }
-
-const compareKeys = (left: Uint8Array, right: Uint8Array): number =>
-  compareBytes(left, 0, left.length, right, 0, right.length)
 
 const isWithin = (key: Uint8Array, { from, to }: KeyRange): boolean =>
   compareKeys(key, from) >= 0 && compareKeys(key, to) < 0

@@ -1,4 +1,4 @@
-import { Backoff, exponentialDelays, MIB, firstIdOf } from '../../base/index.js'
+import { appendTo, Backoff, exponentialDelays, MIB, firstIdOf } from '../../base/index.js'
 import type { Bucket, BucketRange, MemberId, PeerId } from '../../base/index.js'
 import { memberById, partitionAt } from '../../core/cluster-map/index.js'
 import { describeKey, splitValueRecord, isHole, LARGE_VALUE_BYTES, parseDataKey } from '../../core/disk-format/index.js'
@@ -297,8 +297,7 @@ export class RecordRepairer implements RecordRepairs {
       const needsMembers = this.#tryLocally(job, nowMs)
       bytes += sizeOf(job)
       if (needsMembers)
-        for (const peer of this.#attempt(job, id, nowMs))
-          requests.set(peer, [...(requests.get(peer) ?? []), { bucket: job.bucket, key: job.key }])
+        for (const peer of this.#attempt(job, id, nowMs)) appendTo(requests, peer, { bucket: job.bucket, key: job.key })
     }
     for (const [peer, records] of requests) this.#node.outbox.kv(peer, { kind: 'records-request', id, records })
   }

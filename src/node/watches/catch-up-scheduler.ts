@@ -1,4 +1,4 @@
-import { toRevision } from '../../base/index.js'
+import { appendTo, toRevision } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import type { Change, ChangeSpan } from '../../../protocols/kv/index.js'
 import { deliver } from './delivery.js'
@@ -172,13 +172,8 @@ export class CatchUpScheduler {
   #groupByWatch(changes: readonly Change[]): (watch: Watch) => readonly Change[] {
     if (this.#all.size === 1 || changes.some(({ kind }) => kind === 'cleared')) return () => changes
     const byTarget = new Map<ReadonlySet<Watch>, Change[]>()
-    for (const change of changes) {
-      for (const watches of this.#index.matching(change.database, change.key)) {
-        const own = byTarget.get(watches)
-        if (own === undefined) byTarget.set(watches, [change])
-        else own.push(change)
-      }
-    }
+    for (const change of changes)
+      for (const watches of this.#index.matching(change.database, change.key)) appendTo(byTarget, watches, change)
     const byWatch = new Map<Watch, readonly Change[]>()
     for (const [watches, own] of byTarget)
       for (const watch of watches) byWatch.set(watch, byWatch.has(watch) ? changes : own)

@@ -1,6 +1,7 @@
 /**
  * Turns a consecutive run of key changes into watch events, and delivers each event to the watches on the changed keys.
  */
+import { appendTo } from '../../base/index.js'
 import type { BucketRange } from '../../base/index.js'
 import { collectionTypeOf } from '../../../protocols/kv/index.js'
 import type { Change, ChangeSpan } from '../../../protocols/kv/index.js'
@@ -77,13 +78,7 @@ function changesByWatch(
 ): Map<Watch, Change[]> {
   const byWatch = new Map<Watch, Change[]>()
   for (const [at, change] of event.entries()) {
-    for (const watches of found[at] ?? []) {
-      for (const watch of watches) {
-        const own = byWatch.get(watch)
-        if (own === undefined) byWatch.set(watch, [change])
-        else own.push(change)
-      }
-    }
+    for (const watches of found[at] ?? []) for (const watch of watches) appendTo(byWatch, watch, change)
   }
   return byWatch
 }

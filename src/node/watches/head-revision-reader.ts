@@ -1,3 +1,4 @@
+import { appendTo } from '../../base/index.js'
 import type { Bucket, KvErrorDetail, PartitionId } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
@@ -40,9 +41,7 @@ export class HeadRevisionReader {
   }
 
   request(scope: BucketSet, done: HeadCallback): void {
-    const waiting = this.#waiting.get(scope)
-    if (waiting === undefined) this.#waiting.set(scope, [done])
-    else waiting.push(done)
+    appendTo(this.#waiting, scope, done)
     this.#isDue = true
   }
 

@@ -1,12 +1,6 @@
-import { Prng, toBucket, toClusterId, toRevision } from '../../../src/base/index.js'
+import { compareKeys, Prng, toBucket, toClusterId, toRevision } from '../../../src/base/index.js'
 import { WriteBuffer, valueRecordKey } from '../../../src/core/kv/index.js'
-import {
-  compareKeys,
-  isEmptySpan,
-  sharedPrefixOf,
-  spanAfter,
-  spanOf
-} from '../../../src/node/operations/scans/key-spans.js'
+import { isEmptySpan, sharedPrefixOf, spanAfter, spanOf } from '../../../src/node/operations/scans/key-spans.js'
 import { ListingCache } from '../../../src/node/operations/scans/listing-cache.js'
 import { countOfFullPage, PageMerge } from '../../../src/node/operations/scans/page-merge.js'
 import type { PageLimits, PagePart } from '../../../src/node/operations/scans/page-merge.js'

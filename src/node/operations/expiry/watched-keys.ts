@@ -1,3 +1,4 @@
+import { keyText } from '../../../base/index.js'
 import type { MemberId } from '../../../base/index.js'
 import { WATCHED_BYTES_MAX, WATCHED_COUNT_MAX } from '../../../../protocols/cluster/index.js'
 import type { WatchedKeys } from '../../../../protocols/cluster/index.js'
@@ -79,5 +80,4 @@ export class WatchedKeysRpc {
   }
 }
 
-export const nameOf = ({ database, isPrefix, key }: WatchedKeys): string =>
-  `${database} ${isPrefix} ${Buffer.from(key).toString('latin1')}`
+export const nameOf = ({ database, isPrefix, key }: WatchedKeys): string => `${database} ${isPrefix} ${keyText(key)}`

@@ -1,4 +1,4 @@
-import { overloaded } from '../../../base/index.js'
+import { appendTo, overloaded } from '../../../base/index.js'
 import type { Bucket, KvErrorDetail, Revision } from '../../../base/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import { bytesOf, encodeReply, NO_ARRAY } from '../../../core/redis/index.js'
@@ -135,10 +135,7 @@ export class BlockingCommandRunner {
 
   #divideWait({ database, keys }: BlockingRequest): Wait[] {
     const byBucket = new Map<Bucket, ByteString[]>()
-    for (const key of keys) {
-      const bucket = bucketOf(bytesOf(key), database)
-      if (byBucket.get(bucket)?.push(key) === undefined) byBucket.set(bucket, [key])
-    }
+    for (const key of keys) appendTo(byBucket, bucketOf(bytesOf(key), database), key)
     return Array.from(byBucket, ([bucket, own]) => this.#createWait(bucket, own))
   }
 

@@ -1,4 +1,4 @@
-import { viewOf } from '../../../base/index.js'
+import { compareKeys, viewOf } from '../../../base/index.js'
 import type { Bucket, Revision } from '../../../base/index.js'
 import { hasExpired } from '../../../core/kv/index.js'
 import type { StoredValue } from '../../../core/kv/index.js'
@@ -13,7 +13,7 @@ import {
 } from '../../../../protocols/kv/index.js'
 import type { CollectionType, FoundKey, KeySpan } from '../../../../protocols/kv/index.js'
 import { SCANNED_KEY_OVERHEAD_BYTES } from '../../../ports/index.js'
-import { compareEdges, compareKeys, endOf, isInSpan, spanAfter, spanBefore, startOf } from './key-spans.js'
+import { compareEdges, endOf, isInSpan, spanAfter, spanBefore, startOf } from './key-spans.js'
 import type { PageLimits } from './page-merge.js'
 
 /**

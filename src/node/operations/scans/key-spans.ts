@@ -1,18 +1,9 @@
 /** Helper functions for comparing and combining key ranges (`KeySpan`) in scans. */
+import { compareKeys } from '../../../base/index.js'
 import type { KeySpan } from '../../../../protocols/kv/index.js'
 import type { ScanRequest } from '../../../ports/index.js'
 
 const NO_BYTES = new Uint8Array(0)
-
-/** Byte order. For short keys this loop is faster than `Buffer.compare`, which calls into C++. */
-export function compareKeys(one: Uint8Array, other: Uint8Array): number {
-  const length = Math.min(one.length, other.length)
-  for (let at = 0; at < length; at++) {
-    const difference = one[at]! - other[at]!
-    if (difference !== 0) return difference
-  }
-  return one.length - other.length
-}
 
 /** The least key that is greater than `key`. */
 function successorOf(key: Uint8Array): Uint8Array {

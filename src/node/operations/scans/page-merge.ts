@@ -1,6 +1,7 @@
+import { compareKeys } from '../../../base/index.js'
 import { foundBytes } from '../../../../protocols/kv/index.js'
 import type { FoundKey, KeySpan } from '../../../../protocols/kv/index.js'
-import { compareKeys, spanBefore } from './key-spans.js'
+import { spanBefore } from './key-spans.js'
 
 /**
  * Defines a page of scan results: the first keys of the range `span` that follow the key `after`, until there are
