@@ -3,7 +3,7 @@ import { DecodeError, Prng, silentLogger, SYSTEM_PARTITION, toClusterId, toNodeN
 import type { Logger, Multiaddr, PeerId } from '../../src/base/index.js'
 import { metaRange } from '../../src/core/disk-format/index.js'
 import { LuaEngine } from '../../src/lua/index.js'
-import { claimDisk, loadBoot, NodeDriver, GracefulShutdown, SHUTDOWN_CHECK_MS } from '../../src/node/index.js'
+import { claimDisk, beginBoot, NodeDriver, GracefulShutdown, SHUTDOWN_CHECK_MS } from '../../src/node/index.js'
 import { defaultTuning, DiskError, EffectRunner } from '../../src/ports/index.js'
 import type { ResponseCallback, Disk, NodeOptions, NodeOrigin, NodeTuning, StoreApi } from '../../src/ports/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
@@ -180,7 +180,7 @@ export class VirtualNode implements Machine {
     try {
       this.#environment.watcher?.onStarted(events.nowUs, this.name, this.peer, (range) => this.disk.contents(range))
       const disk = this.disk.open()
-      const loaded = loadBoot(disk.entries(metaRange()), this.knownClusterVersion)
+      const loaded = beginBoot(disk.entries(metaRange()), this.knownClusterVersion).finish()
       const figures = {
         ...defaultTuning,
         valueCacheBytes: 0,

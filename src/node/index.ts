@@ -1,6 +1,6 @@
 /** A node without its disk and network code: these are passed in, through the interfaces in `src/ports`. */
 export type { NodePorts } from './context/node-context.js'
-export { beginBoot, claimDisk, loadBoot } from './persistence/boot.js'
+export { beginBoot, claimDisk } from './persistence/boot.js'
 export type { BootState } from './persistence/boot.js'
 export { Housekeeping } from './housekeeping.js'
 export { CommitDelay } from './replicas/proposals/commit-delay.js'

@@ -230,16 +230,11 @@ export const recordRanges = (): readonly KeyRange[] => [
 /** The log records of all partitions. */
 export const allLogsRange = (): KeyRange => ({ from: single(KEY_PREFIX.log), to: single(KEY_PREFIX.log + 1) })
 
-/**
- * The keys of a partition's log records whose first index is at least `from`. Without `from`, the range covers the
- * whole log.
- */
-export function logRange(partition: PartitionId, from?: LogIndex): KeyRange {
-  return {
-    from: from === undefined ? partitionKey(KEY_PREFIX.log, partition) : logKey(partition, from),
-    to: partitionKey(KEY_PREFIX.log, partition + 1)
-  }
-}
+/** The keys of a partition's log records. */
+export const logRange = (partition: PartitionId): KeyRange => ({
+  from: partitionKey(KEY_PREFIX.log, partition),
+  to: partitionKey(KEY_PREFIX.log, partition + 1)
+})
 
 export const sessionRange = (partition: PartitionId): KeyRange => ({
   from: partitionKey(KEY_PREFIX.session, partition),

@@ -351,21 +351,12 @@ export interface BootLoader {
 }
 
 /**
- * Reads all records except clients' keys and values. A damaged record of one replica keeps only that replica from
- * running (`PartitionBoot.failure`). A damaged record of the node itself keeps the node from starting.
+ * Begins to decode the node's startup state from its disk records, except clients' keys and values. The Raft logs may
+ * be passed to the returned loader in chunks, so that they are never in memory all at once. A damaged record of one
+ * replica keeps only that replica from running (`PartitionBoot.failure`). A damaged record of the node itself keeps the
+ * node from starting.
  * @param knownClusterVersion the highest cluster version that this process knows
  * @throws {DiskError} code `corrupt`, also if the disk requires a higher cluster version
- */
-export function loadBoot(
-  records: readonly DiskEntry[],
-  knownClusterVersion: number = CLUSTER_VERSION_KNOWN
-): BootState {
-  return beginBoot(records, knownClusterVersion).finish()
-}
-
-/**
- * Begins to decode the node's startup state from its disk records. Unlike with `loadBoot`, the Raft logs may be passed
- * to the returned loader in chunks, so that they are never in memory all at once.
  */
 export function beginBoot(
   records: readonly DiskEntry[],

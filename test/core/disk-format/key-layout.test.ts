@@ -201,7 +201,6 @@ suite('storage ranges', ({ test }) => {
         expect.ok(isIn(logKey(partition, left), logRange(partition)))
         expect.is(isIn(logKey(other, left), logRange(partition)), other === partition)
         expect.is(Math.sign(Buffer.compare(logKey(partition, left), logKey(partition, right))), Math.sign(left - right))
-        expect.is(isIn(logKey(partition, left), logRange(partition, right)), left >= right)
       })
     )
   })

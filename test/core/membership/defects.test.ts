@@ -1,7 +1,7 @@
 import { DecodeError, noLineage, toGeneration, toNodeName } from '../../../src/base/index.js'
 import { encodeNodeRecord, nodeKey } from '../../../src/core/disk-format/index.js'
 import { DiskError } from '../../../src/ports/index.js'
-import { loadBoot } from '../../../src/node/index.js'
+import { beginBoot } from '../../../src/node/index.js'
 import { decodeMembershipFrame } from '../../../protocols/membership/index.js'
 import { suite, expect } from '../../harness.js'
 import { SingleNodeHarness, addressOf, peerOf, record, updatesOf } from './records.js'
@@ -22,12 +22,12 @@ suite('membership: defects of other implementations', ({ test }) => {
       unrecognisedSince: undefined,
       isJoining: false
     })
-    expect.is(loadBoot([{ key: nodeKey(), value }]).generation, 42)
+    expect.is(beginBoot([{ key: nodeKey(), value }]).finish().generation, 42)
     for (let place = 0; place < value.length; place++) {
       const damaged = Buffer.from(value)
       damaged[place] = damaged[place]! ^ 0x10
       expect.throws(
-        () => loadBoot([{ key: nodeKey(), value: damaged }]),
+        () => beginBoot([{ key: nodeKey(), value: damaged }]).finish(),
         (error: unknown) =>
           error instanceof DiskError && error.code === 'corrupt' && /joins as a new one/.test(error.message),
         `byte ${place}`

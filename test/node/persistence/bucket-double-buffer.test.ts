@@ -13,7 +13,7 @@ import {
   recordRanges,
   sidesKey
 } from '../../../src/core/disk-format/index.js'
-import { GroupCommit, loadBoot } from '../../../src/node/index.js'
+import { GroupCommit, beginBoot } from '../../../src/node/index.js'
 import type { BootState } from '../../../src/node/index.js'
 import type { Disk } from '../../../src/ports/index.js'
 import { BucketDoubleBuffer } from '../../../src/node/persistence/bucket-double-buffer.js'
@@ -78,7 +78,7 @@ class DoubleBufferedStore {
 
   static async open(directory: string): Promise<DoubleBufferedStore> {
     const disk = await openLevelDisk(directory, { reclaimIntervalMs: 20 })
-    return new DoubleBufferedStore(disk, loadBoot(await disk.scan(metaRange())))
+    return new DoubleBufferedStore(disk, beginBoot(await disk.scan(metaRange())).finish())
   }
 
   #turn(work: () => void): void {

@@ -28,7 +28,7 @@ import {
   verifiedPayload,
   withChecksum
 } from '../../../src/core/disk-format/index.js'
-import { GroupCommit, loadBoot } from '../../../src/node/index.js'
+import { GroupCommit, beginBoot } from '../../../src/node/index.js'
 import type { BootState } from '../../../src/node/persistence/boot.js'
 import { RaftLogStore } from '../../../src/node/persistence/raft-log-store.js'
 import { DiskError } from '../../../src/ports/index.js'
@@ -116,7 +116,7 @@ suite('the records of a log', ({ test }) => {
 suite('a record that cannot be read', ({ test }) => {
   const failureOf = (key: Buffer, value: Buffer): string => {
     try {
-      loadBoot([{ key, value }])
+      beginBoot([{ key, value }]).finish()
     } catch (error) {
       if (error instanceof DiskError) return error.message
     }
@@ -154,11 +154,11 @@ suite('a record that cannot be read', ({ test }) => {
         slice: undefined
       })
     const boot = (epoch: number): BootState =>
-      loadBoot([
+      beginBoot([
         { key: mapKey(), value: withChecksum(mapKey(), encodeClusterMap(map)) },
         { key: systemMapKey(), value: Buffer.alloc(40) },
         { key: replicaStateKey(SYSTEM_PARTITION), value: state(epoch) }
-      ])
+      ]).finish()
     expect.is(boot(map.epoch).partitions.get(SYSTEM_PARTITION)?.map?.epoch, map.epoch)
     expect.throws(() => boot(map.epoch + 1), /a record of the node itself is damaged/)
   })
@@ -194,11 +194,13 @@ suite('a record that cannot be read', ({ test }) => {
         slice: undefined,
         log: { lastIndex: toLogIndex(lastWhenStored), configuration }
       })
-      const { group, failure } = loadBoot([
+      const { group, failure } = beginBoot([
         { key: hardStateKey(partition), value: withChecksum(hardStateKey(partition), encodeHardState(hardState)) },
         { key: replicaStateKey(partition), value: state },
         ...records
-      ]).partitions.get(partition)!
+      ])
+        .finish()
+        .partitions.get(partition)!
       if (failure !== undefined) return 'lost'
       expect.equal(
         [group.hardState, group.configuration, group.logStart],
@@ -215,10 +217,12 @@ suite('a record that cannot be read', ({ test }) => {
   test('of the start of a log does not make the replica look like an earlier replica that was removed', () => {
     const start = encodeLogStart(partition, { index: toLogIndex(90), term: toTerm(3), configuration: undefined })
     const isRetiredWith = (record: Buffer): boolean | undefined =>
-      loadBoot([
+      beginBoot([
         { key: retiredKey(partition), value: encodeRetired(partition, { index: toLogIndex(17), range: undefined }) },
         { key: logStartKey(partition), value: record }
-      ]).partitions.get(partition)?.isRetired
+      ])
+        .finish()
+        .partitions.get(partition)?.isRetired
     expect.is(isRetiredWith(start), false)
     start[start.length - 1]! ^= 1
     expect.is(isRetiredWith(start), false)
