@@ -19,7 +19,7 @@ const PRIVATE_IP =
 export async function* diagnoseLan(
   { hasMdns, listen, announce }: StartSettings,
   machine: Pick<Machine, 'lanRoute' | 'interfaces'>
-): AsyncIterable<Diagnosis> {
+): AsyncIterable<Diagnosis, void, void> {
   if (!hasMdns) return
   const route = await machine.lanRoute()
   if ('error' in route)

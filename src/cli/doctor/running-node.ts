@@ -126,7 +126,7 @@ async function* diagnoseReadiness(node: NodeClient): AsyncIterable<Diagnosis> {
 async function* diagnoseReachability(
   { node, status: { name, multiaddrs } }: Contact,
   members: readonly Member[]
-): AsyncIterable<Diagnosis> {
+): AsyncIterable<Diagnosis, void, void> {
   const { ok, skipped, warning } = createDiagnosisFactories('reachability')
   if (members.some(({ self, hasNoReplicas }) => self && hasNoReplicas === true))
     return yield skipped('not_joined', `${name} is a member without replicas, so no node needs to reach it.`)
