@@ -7,11 +7,17 @@ import type { Counters } from './counters.js'
 import { describeDialError, DialError, isWrongSecret } from './dial-errors.js'
 import { HANDSHAKE_STARTED } from './libp2p-node.js'
 import type { Node } from './libp2p-node.js'
-import { withLoopTimeout } from './loop-timeout.js'
+import { startLoopTimer, withLoopTimeout } from './loop-timeout.js'
 import type { TransportLimits } from './options.js'
 
 /** Called when TCP has connected to `address`. */
 type OnHandshake = (address: Libp2pMultiaddr) => void
+
+/**
+ * Called once if a dial has no TCP connection after `SILENT_AFTER_MS`, or has had one for `dialTimeoutMs` without
+ * finishing the handshake. The dial continues.
+ */
+export type OnSilent = (isHandshaking: boolean) => void
 
 /** A dial in progress. */
 interface PendingDial {
@@ -56,10 +62,9 @@ export class Dialer {
    * Connects to a peer at the first address that responds. If a dial to one of these addresses is already in progress
    * and may lead to the same peer, this call waits for that dial. If it did not wait, libp2p would open a second
    * connection, and might then close the first one although it still has unsent frames.
-   * @param onSilent called after `SILENT_AFTER_MS` without a TCP connection; the dial continues
    * @throws {DialError}
    */
-  async dial(addresses: Libp2pMultiaddr[], onSilent?: () => void): Promise<Connection> {
+  async dial(addresses: Libp2pMultiaddr[], onSilent?: OnSilent): Promise<Connection> {
     const expectedPeer = addresses.map(peerOfMultiaddr).find((peer) => peer !== undefined)
     const texts = new Set(addresses.map(bareText))
     for (
@@ -102,7 +107,7 @@ export class Dialer {
     return undefined
   }
 
-  async #enqueue(addresses: Libp2pMultiaddr[], onSilent?: () => void): Promise<Connection> {
+  async #enqueue(addresses: Libp2pMultiaddr[], onSilent?: OnSilent): Promise<Connection> {
     const { waitingCount } = this.#turns
     if (waitingCount >= this.#limits.dialsWaitingMax)
       throw new DialError({ reason: `${waitingCount} dials are waiting already`, refused: false })
@@ -114,19 +119,21 @@ export class Dialer {
     }
   }
 
-  async #run(addresses: Libp2pMultiaddr[], onSilent?: () => void): Promise<Connection> {
+  async #run(addresses: Libp2pMultiaddr[], onSilent?: OnSilent): Promise<Connection> {
     if (this.#stopped) throw new DialError(STOPPING)
     const controller = new AbortController()
     this.#running.add(controller)
     this.#counters.dials++
     let timeoutMs = this.#limits.dialTimeoutMs
-    const silence = onSilent && setTimeout(onSilent, SILENT_AFTER_MS)
+    let isHandshaking = false
+    const silence = onSilent && startLoopTimer(SILENT_AFTER_MS, () => onSilent(isHandshaking))
     try {
       // without its own signal, a dial may stay in libp2p's queue for ever (js-libp2p #3289)
       return await withLoopTimeout(timeoutMs, (timeout, restart) => {
         timeout.addEventListener('abort', () => controller.abort())
         return this.#connect(addresses, controller.signal, (address) => {
-          clearTimeout(silence)
+          isHandshaking = true
+          silence?.restart(this.#limits.dialTimeoutMs)
           // A peer that accepts the connection is probably just slow, and repeated handshakes would keep it so.
           if (peerOfMultiaddr(address) !== undefined) restart((timeoutMs = this.#limits.handshakeTimeoutMs))
         })
@@ -140,7 +147,7 @@ export class Dialer {
         { cause: error }
       )
     } finally {
-      clearTimeout(silence)
+      silence?.cancel()
       this.#running.delete(controller)
     }
   }

@@ -7,7 +7,7 @@ import type { ChannelName, TransportInput } from '../../ports/index.js'
 import { addressesOfPeer, bareText, isOnAnotherMachine, relayOfMultiaddr, toMultiaddr } from './addresses.js'
 import { channelTable, ECHO_PROTOCOL } from './channel-table.js'
 import type { Counters } from './counters.js'
-import type { Dialer } from './dialer.js'
+import type { Dialer, OnSilent } from './dialer.js'
 import { toDialFailure, LOOPBACK_ELSEWHERE } from './dial-errors.js'
 import type { DialFailure } from './dial-errors.js'
 import { ChannelReceiver } from './channel-receiver.js'
@@ -424,11 +424,15 @@ export class PeerLink implements ChannelHost {
 
   async #dial(): Promise<void> {
     const { relays } = this.#host
+    // Behind a broken link, the direct dial would take seconds to time out, while clients wait. But first handshakes
+    // are slow whenever many nodes start together, and relayed ones would add to that load.
+    const onSilent: OnSilent = (isHandshaking) => {
+      if (!isHandshaking || this.#lastSeenAt !== undefined) void relays.dial(this)
+    }
     this.#dialing = true
     try {
       if (this.#wasRelayed) await relays.dial(this)
-      // Behind a broken link, the direct dial would take seconds to time out, while clients wait.
-      if (!this.connected) await this.dialDirectly(() => void relays.dial(this))
+      if (!this.connected) await this.dialDirectly(onSilent)
       if (!this.connected) throw new Error('the connection closed at once')
     } catch (error) {
       const { reason, refused } = toDialFailure(error)
@@ -445,7 +449,7 @@ export class PeerLink implements ChannelHost {
   }
 
   /** Dials the peer at its own addresses, also while it is relayed. @throws {Error} if that fails */
-  async dialDirectly(onSilent?: () => void): Promise<void> {
+  async dialDirectly(onSilent?: OnSilent): Promise<void> {
     const known = this.#addresses.length > 0 ? this.#addresses : await this.#host.storedAddresses(this.peer)
     const addresses = known.filter((address) => this.mayDial(address))
     if (addresses.length === 0)

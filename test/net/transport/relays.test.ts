@@ -7,6 +7,7 @@ import type { TransportOptions } from '../../../src/net/transport/index.js'
 import type { Multiaddr } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
 import { requestCircuit, requestReservation, startHostileNode, stopHostileNodes } from './hostile-node.js'
+import { closeLinks, FaultyLinkProxy } from './links.js'
 import {
   addressOf,
   bytes,
@@ -72,7 +73,32 @@ suite('relays', ({ test, afterEach }) => {
   afterEach(async () => {
     await stopHostileNodes()
     await stopTestNodes()
+    await closeLinks()
   })
+
+  const faults: Record<string, (link: FaultyLinkProxy) => void> = {
+    'refuses connections': (link) => link.refuse(),
+    'accepts connections but drops their data': (link) => link.blackhole()
+  }
+  for (const [fault, begin] of Object.entries(faults)) {
+    test(`replace a link that ${fault}, without waiting for the handshake's timeout`, async () => {
+      const relay = await start()
+      const listen = ['/ip4/127.0.0.1/tcp/0']
+      const [a, b] = await hiddenPair([relay], { limits: { handshakeTimeoutMs: 600_000 } }, { listen })
+      const link = await FaultyLinkProxy.make({ to: Number(addressOf(b).split('/')[4]) })
+      a.transport.setAddresses(b.peer, [`/ip4/127.0.0.1/tcp/${link.port}` as Multiaddr])
+      await reach(a, b)
+      await until('the connection is direct', () => a.transport.relayOf(b.peer) === undefined)
+      begin(link)
+      a.transport.hangUp(b.peer) // as the node does when a peer stops responding
+      await until('the connection has ended', () => disconnections(a, b) === 1)
+      await until('a frame arrives', () => {
+        a.transport.send(b.peer, 'kv', bytes('around'))
+        return framesOf(b, 'kv').includes('around')
+      })
+      expect.is(a.transport.relayOf(b.peer), relay.peer)
+    })
+  }
 
   test('carry frames in both directions, for longer than a reservation lasts', async () => {
     const reservationMs = 900
