@@ -95,12 +95,12 @@ export class RelayManager {
   }
 
   tick(nowMs: number): void {
-    const { cluster, transport } = this.#node
+    const { cluster, transport, options } = this.#node
     const { map, selfMember } = cluster
     if (nowMs < this.#checkAtMs || map === undefined) return
     this.#checkAtMs = nowMs + CHECK_EVERY_MS
     for (const [member, { untilMs }] of this.#reports) if (untilMs <= nowMs) this.#reports.delete(member)
-    if (selfMember === undefined) return
+    if (selfMember === undefined && options.hasNoReplicas !== true) return
     const direct: MemberId[] = []
     const relayed: RelayedMember[] = []
     let isAnyOutOfReach = false
@@ -119,6 +119,7 @@ export class RelayManager {
     const report: RouteReport = { kind: 'route-report', direct, relayed }
     const turn = isAnyOutOfReach ? Math.floor(nowMs / ROTATE_EVERY_MS) : undefined
     if (nowMs >= this.#reserveFromMs) this.#reserve(this.#choose(report, turn))
+    if (selfMember === undefined) return
     this.#keep(selfMember, report, nowMs)
     this.#sendReport(report, nowMs)
   }

@@ -129,15 +129,22 @@ suite('members without replicas', ({ test }) => {
     expect.match(two.fatal ?? '', /cancelled/)
   })
 
-  test('reach a master through a relay, although all members with replicas reach each other', async () => {
-    const { world } = await cluster('abc', {}, 1)
+  test('choose the same relays as the members, and so reach a master across a broken link', async () => {
+    const { world } = await cluster('abcdefghij', {}, 1)
     world.network.hasRelays = true
-    await world.run(10_000)
-    const node = await started(world, 'guest')
+    const guest = await started(world, 'guest')
+    await world.run(11_000)
     const master = world.running().find(({ driver }) => driver?.partitions()[0]?.role === 'master')!
-    world.network.cut(node.address, master.address)
-    await write(world, node)
-    expect.is(await write(world, node), 'set')
-    expect.ok(node.transport?.relayOf(master.peer) !== undefined)
+    const [first] = guest.driver!.map()!.members.filter(({ peer }) => peer !== master.peer)
+    // Twice, because a node without relays of its own asks other members each time, and may be lucky once.
+    for (let round = 0; round < 2; round++) {
+      world.network.cut(guest.address, master.address)
+      world.network.cut(master.address, guest.address)
+      await write(world, guest)
+      expect.is(await write(world, guest), 'set')
+      expect.is(guest.transport?.relayOf(master.peer), first?.peer)
+      world.network.heal()
+      expect.ok(await world.until(() => guest.transport?.peer(master.peer).ends[0]?.link.relay === undefined, 15_000))
+    }
   })
 })
