@@ -9,7 +9,7 @@ const NAMES = 'abcd'
 
 /**
  * A cluster in which the coordinator (the leader of the cluster map's Raft group) and one other member cannot connect
- * to each other.
+ * to each other directly.
  */
 async function separated(
   seed: string,
@@ -20,6 +20,7 @@ async function separated(
   readonly other: string
 }> {
   const world = await startGrownCluster(seed, NAMES, 4)
+  world.network.hasRelays = true
   const coordinator = world.node('a').driver!.status().coordinator!
   const other = [...NAMES].findLast((name) => name !== coordinator)!
   world.partition([coordinator], [other])
@@ -29,7 +30,7 @@ async function separated(
 
 /**
  * Five nodes that are all voters in the cluster map's Raft group. The coordinator cannot connect to the last `count` of
- * the other nodes.
+ * the other nodes, not even through a relay.
  */
 async function separatedVoters(
   seed: string,
@@ -63,7 +64,7 @@ suite('a firewall between the coordinator and one other node', ({ test }) => {
     })
   }
 
-  test('does not lower the number of nodes that may be lost, once no partition has replicas on both', async () => {
+  test('does not lower the number of nodes that may be lost, since two others can relay', async () => {
     const { world } = await separated('says')
     const tolerances = (): unknown[] => world.running().map(({ driver }) => driver?.status().failureTolerance)
     expect.ok(await world.until(() => tolerances().every((tolerance) => tolerance === 1), 600_000), tolerances().join())
@@ -118,6 +119,7 @@ suite('a firewall between the coordinator and one other node', ({ test }) => {
 
   test('does not keep a new node from joining', async () => {
     const world = await startGrownCluster('newcomer', 'abc', 4)
+    world.network.hasRelays = true
     const coordinator = world.node('a').driver!.status().coordinator!
     const others = [...'abc'].filter((name) => name !== coordinator)
     world.add(

@@ -134,21 +134,22 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
     const world = await startGrownCluster('split', 'abcde', 4)
     await writeKeys(world, 20)
     await world.run(3000)
-    world.partition(['a'], ['b'])
-    world.crash('e')
+    const { members, partitions } = mapOn(world, 'a')
+    const coordinator = world.node('a').driver!.status().coordinator!
+    // The coordinator has to hear from both voters, although no relay connects them with each other.
+    const [one = '', other = '', lost = ''] = partitions
+      .map(({ replicas }) => members.filter(({ id }) => replicas.includes(id)).map(({ name }): string => name))
+      .find((names) => !names.includes(coordinator))!
+    world.partition([one], [other])
+    world.crash(lost)
     await world.run(20_000)
     expect.ok(
-      mapOn(world, 'a').partitions.some(({ replicas }) => replicas.every((member) => [1, 2, 5].includes(member))),
-      'a partition has its replicas on these three'
+      world.running().some(({ driver }) => (driver?.status().partitions.masterless ?? 0) > 0),
+      'their partition has no master'
     )
-    const masterless = (): boolean =>
-      [...'abcd'].some((name) => (world.node(name).driver?.status().partitions.masterless ?? 0) > 0)
-    expect.ok(masterless(), 'and it has no master')
-    expect.is(await recover(world, 'd', ['e']), undefined)
-    for (const name of 'abcd')
-      for (let i = 0; i < 20; i++)
-        expect.is((await world.set(name, `after ${i}`, name, 20_000)).kind, 'set', `${i} through ${name}`)
-    await expectAllKeys(world, 'c', 20)
+    expect.is(await recover(world, coordinator, [lost]), undefined)
+    for (let i = 0; i < 20; i++) expect.is((await world.set(coordinator, `after ${i}`, 'v', 20_000)).kind, 'set')
+    await expectAllKeys(world, coordinator, 20)
   })
 
   test('waits for the newest replica while it cannot be read, and continues without this replica once its node is declared lost too', async () => {

@@ -54,7 +54,8 @@ suite('running members that cannot reach each other', ({ test }) => {
     const { world, warnings } = await cluster('pair', 'abcd')
     world.partition(['b'], ['d'])
     await world.run(NOTICED_MS)
-    for (const name of 'abcd') expect.is(await pairsAt(world, name), 'b>d d>b', name)
+    const named = { a: 'b>d d>b', b: 'b>d', c: 'b>d d>b', d: 'd>b' } // without a relay, b and d cannot query each other
+    for (const [name, pairs] of Object.entries(named)) expect.is(await pairsAt(world, name), pairs, name)
     await world.run(NOTICED_MS)
     world.network.heal()
     await world.run(5000)

@@ -123,6 +123,7 @@ suite('a survey of the partitions', ({ test }) => {
     const isReplaced = (place: number): boolean =>
       [...'bc'].some((name) => world.node(name).driver?.partitions()[place]?.role === 'master')
     expect.ok(await world.until(() => isReplaced(0) && isReplaced(2), 2900))
+    await world.run(100) // the successors' reports reach a's connections
     world.partition(['a'], ['b', 'c'])
     expect.ok(await world.until(() => world.events.nowUs >= world.node('a').pausedUntilUs, 4000))
     expect.match(
@@ -182,13 +183,12 @@ suite('a survey of the partitions', ({ test }) => {
     expect.equal(mastersIn(await partitionsAt(world, 'j1')), ['- none', 'd confirmed', '- none', 'd confirmed'])
   })
 
-  test('reaches a master behind a firewall through another member', async () => {
+  test('reaches a master behind a firewall through a relay', async () => {
     const world = await cluster('firewall')
+    world.network.hasRelays = true
     world.partition(['j1'], ['a'])
-    const isApart = (): boolean =>
-      world.node('j1').transport?.isConnected(world.node('a').peer) === false &&
-      world.node('a').transport?.isConnected(world.node('j1').peer) === false
-    expect.ok(await world.until(isApart, 60_000))
+    const isRelayed = (): boolean => world.node('j1').transport?.relayOf(world.node('a').peer) !== undefined
+    expect.ok(await world.until(isRelayed, 60_000))
     expect.equal(mastersIn(await partitionsAt(world, 'j1')), confirmed(world))
   })
 })

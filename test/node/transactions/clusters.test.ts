@@ -61,8 +61,9 @@ suite('a transaction across partitions', ({ test }) => {
     await awaitNoLocks(world)
   })
 
-  test('runs while the coordinator and a participant cannot reach each other', async () => {
+  test('runs while the coordinator and a participant reach each other only through a relay', async () => {
     const world = await startPartitioned('abc')
+    world.network.hasRelays = true
     const { coordinator, participant } = rolesIn(world)
     world.partition([coordinator], [participant])
     let sum = 0
