@@ -22,8 +22,8 @@ export const routingMutants: readonly Mutant[] = [
     about: 'A write whose master was deposed is reported as "unchanged".',
     breaks: 'a client is never told a wrong outcome',
     file: 'src/node/requests/gateway.ts',
-    find: 'if (isWrite) request.uncertain = true',
-    replace: 'if (isWrite && request.attempts < 0) request.uncertain = true',
+    find: 'if (mayHaveWritten && request.write !== undefined)',
+    replace: 'if (mayHaveWritten && request.attempts < 0)',
     scenario: 'unknown-outcome',
     seedsMax: 300
   },

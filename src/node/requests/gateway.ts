@@ -12,8 +12,8 @@ import type {
   Query,
   WriteOperation
 } from '../../../protocols/kv/index.js'
-import { ResourceBudget, limitWithin, RESOURCES, sessionKeptMsOf, readableKey } from '../../ports/index.js'
-import type { ResponseCallback, ProgramResponse, Requester } from '../../ports/index.js'
+import { sessionKeptMsOf } from '../../ports/index.js'
+import type { ResponseCallback, ProgramResponse } from '../../ports/index.js'
 import type { RequestChannel } from '../connections/outbox.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { matchesRequest, ClientRequest, toResponse } from './client-request.js'
@@ -27,23 +27,19 @@ import type {
   RequestOwner
 } from './client-request.js'
 import { BusyPartitionTracker } from './busy-partition-tracker.js'
+import { chooseTarget, mayBeStale } from './choose-target.js'
+import type { RoutingView } from './choose-target.js'
 import { DeadlineQueue } from './deadline-queue.js'
 import { ForwardedRequestTracker } from './forwarded-request-tracker.js'
 import type { ReplicaLocations } from './forwarded-request-tracker.js'
+import { RequestAdmission } from './request-admission.js'
 import { RequestBatchPolicy } from './request-batch-policy.js'
+import { RETRY_DELAY_MS, RETRY_RULES } from './retry-rules.js'
 import { OpenRequestRingBuffer } from './open-request-ring-buffer.js'
 import { UnroutedRequestQueue } from './unrouted-request-queue.js'
 import { NO_KEY } from '../replicas/proposals/pending-request.js'
 import type { RequestResult } from '../replicas/proposals/pending-request.js'
 
-/** How long a rejected request waits before it is routed again, in ms, if the rejection named no other node to try. */
-const RETRY_DELAY_MS = 20
-/**
- * How long a request waits before it is routed again, in ms, if the node that rejected it is overloaded or has a full
- * disk. With a higher value, the client waits longer than necessary. With a lower one, repeated requests add to the
- * load.
- */
-const OVERLOAD_RETRY_DELAY_MS = 100
 /**
  * A request pauses for `RETRY_DELAY_MS` each time it has been redirected this many times, because two replicas may keep
  * naming each other as the master. Other redirects are followed immediately.
@@ -52,33 +48,22 @@ const REDIRECTS_AT_ONCE_MAX = 4
 /** Milliseconds between two checks for requests that were forwarded to a node that is no longer the master. */
 const CHECK_EVERY_MS = 100
 
-/** The identity of this process, and how many requests of its clients may wait at once. */
-interface GatewayOptions {
-  readonly self: PeerId
-  readonly generation: Generation
-  readonly requestsMax: number
-}
-
 /**
  * Takes clients' requests and routes each to a replica of its key's partition, here or one hop away. A request is
  * routed again when masterships or connections change, and is always completed by its deadline. A write keeps its
  * sequence number through all attempts, so that it is applied at most once (`src/core/kv/DESIGN.md`, "At most once").
  */
 export class Gateway implements RequestOwner {
+  readonly self: PeerId
+  readonly generation: Generation
+  readonly admission: RequestAdmission
   readonly batches: RequestBatchPolicy
   readonly busy: BusyPartitionTracker
   readonly #node: ClusterContext
-  readonly #locations: ReplicaLocations
-  readonly #options: GatewayOptions
+  readonly #view: RoutingView
   readonly #deadlines = new DeadlineQueue<ClientRequest>()
   readonly #writes = new OpenRequestRingBuffer<ClientRequest>()
   readonly #forwarded: ForwardedRequestTracker
-  /**
-   * Each client's quota of waiting requests. A single API call, such as a batch, a scan or a count, may make many
-   * requests.
-   */
-  readonly #shares: ResourceBudget
-  /** For each partition without a replica here, the peer that last served a request or was named as the master. */
   readonly #hints = new Map<PartitionId, PeerId>()
   /** Requests that have to be routed in the next iteration of the node's main loop. */
   #idle: ClientRequest[] = []
@@ -91,37 +76,23 @@ export class Gateway implements RequestOwner {
   #beganOffsetMs = -Infinity
   #nowMs: number
   #checkAtMs: number
-  #waiting = 0
-  /** The open requests of two-phase commit. They are no client's, so the other counts and the limits omit them. */
-  #twoPhaseCount = 0
-  #completed = 0
-  #failed = 0
-  #closed = false
   #rerouted = false
 
   constructor(node: ClusterContext, locations: ReplicaLocations) {
     const { peer, tuning } = node.options
     const { nowMs } = node.turn
-    const options = { self: peer, generation: node.boot.generation, requestsMax: tuning.requestsMax }
+    this.self = peer
+    this.generation = node.boot.generation
     this.#node = node
-    this.#locations = locations
-    this.#options = options
+    this.#view = { node, locations, hints: this.#hints }
     this.busy = new BusyPartitionTracker(tuning.renewedTimeoutMsMin)
     this.#forwarded = new ForwardedRequestTracker(node, locations, this.busy)
-    this.#shares = new ResourceBudget(RESOURCES.routedRequests, limitWithin(options.requestsMax))
     this.#unrouted = new UnroutedRequestQueue(tuning.unroutedBytesMax)
+    this.admission = new RequestAdmission(node, this.#unrouted)
     this.batches = new RequestBatchPolicy(tuning.commitDelayMsMax)
     this.#nowMs = nowMs
     this.#checkAtMs = nowMs
-    this.#nextId = firstIdOf(options.generation) + 1
-  }
-
-  get self(): PeerId {
-    return this.#options.self
-  }
-
-  get generation(): Generation {
-    return this.#options.generation
+    this.#nextId = firstIdOf(this.generation) + 1
   }
 
   get nowMs(): number {
@@ -138,10 +109,6 @@ export class Gateway implements RequestOwner {
     return this.#writes.next
   }
 
-  get counts(): { waiting: number; succeeded: number; failed: number } {
-    return { waiting: this.#waiting, succeeded: this.#completed, failed: this.#failed }
-  }
-
   get unroutedBytes(): number {
     return this.#unrouted.bytes
   }
@@ -149,8 +116,8 @@ export class Gateway implements RequestOwner {
   /** How many requests are in progress, by stage. */
   get inFlight(): Readonly<Record<string, number>> {
     return {
-      requests: this.#waiting,
-      twoPhaseRequests: this.#twoPhaseCount,
+      requests: this.admission.counts.waiting,
+      twoPhaseRequests: this.admission.twoPhaseCount,
       requestsToRoute: this.#idle.length + this.batches.waitingCount + this.#unrouted.count,
       requestsForwarded: this.#forwarded.size,
       writesNumbered: this.#writes.next - this.#writes.floor
@@ -184,19 +151,6 @@ export class Gateway implements RequestOwner {
   /** Returns an id for a request that this node sends to another node. */
   nextId(): number {
     return this.#nextId++
-  }
-
-  /**
-   * Adds to the request statistics the reads that `LocalReadBatch`, the fast path for reads from this node's own
-   * replicas, has served.
-   */
-  countNearbyReads(count: number): void {
-    this.#completed += count
-  }
-
-  /** Rejects new requests from now on; those in progress continue. */
-  close(): void {
-    this.#closed = true
   }
 
   get(key: Uint8Array, options: RequestOptions, callback: ResponseCallback, nowMs: number): void {
@@ -352,19 +306,12 @@ export class Gateway implements RequestOwner {
     const respond = callback as (response: GatewayResponse) => void
     const { bucket, write } = content
     const partition = this.#partitionAt(bucket)
-    // Two-phase commit passes the limits, because the requests that fill them may be waiting for its locks.
-    const rejection =
-      write?.op === 'two_phase' && !this.#closed ? undefined : this.#checkAdmission(partition, requester)
+    const rejection = this.admission.admit(partition, write, requester)
     if (rejection !== undefined) {
-      if (write?.op !== 'two_phase') this.#failed++
       respond({ kind: 'failed', detail: rejection })
       return undefined
     }
-    if (partition === undefined) {
-      this.#failed++
-      respond({ kind: 'failed', detail: { code: 'not_ready', reason: 'it has not found its cluster yet' } })
-      return undefined
-    }
+    assert(partition !== undefined, 'no request is admitted without a map')
     const deadlineMs = nowMs + timeoutMs
     const sequence = write === undefined ? 0 : this.#writes.next
     const request = new ClientRequest(this, content, { partition, deadlineMs, timeoutMs, sequence, callback: respond })
@@ -372,9 +319,6 @@ export class Gateway implements RequestOwner {
     request.requester = requester
     if (write !== undefined) this.#writes.open(request)
     if (write !== undefined && this.#node.options.hasNoReplicas === true) request.beganMs = this.#beganMs(nowMs)
-    if (write?.op === 'two_phase') this.#twoPhaseCount++
-    else this.#waiting++
-    if (requester !== undefined) this.#shares.add(requester.client, 1)
     this.#deadlines.add(request)
     if (!this.batches.add(request, nowMs)) this.#idle.push(request)
     return request
@@ -395,22 +339,6 @@ export class Gateway implements RequestOwner {
   #partitionAt(bucket: Bucket): PartitionId | undefined {
     const { map } = this.#node.cluster
     return map === undefined ? undefined : partitionAt(map, bucket).id
-  }
-
-  #checkAdmission(partition: PartitionId | undefined, requester: Requester | undefined): KvErrorDetail | undefined {
-    if (this.#closed) return { code: 'stopping' }
-    const { rejection } = this.#node.duplicateClusters
-    if (rejection !== undefined) return { code: 'not_ready', reason: rejection }
-    const { requestsMax } = this.#options
-    const isFull =
-      this.#waiting >= requestsMax || (requester !== undefined && !this.#shares.hasCapacity(requester.client, 1))
-    if (isFull) return { code: 'overloaded', reason: `${this.#waiting} requests are waiting`, retryAfterSeconds: 1 }
-    if (partition === undefined || !this.#unrouted.rejects(partition, requestsMax)) return undefined
-    return {
-      code: 'overloaded',
-      reason: `${this.#unrouted.count} requests wait for a master already`,
-      retryAfterSeconds: 1
-    }
   }
 
   /**
@@ -473,64 +401,17 @@ export class Gateway implements RequestOwner {
     request.partition = this.#partitionAt(request.bucket) ?? request.partition
     request.isHeldBack = false
     request.tracer?.onAttempt()
-    const queue = this.#node.replicas.queueAt(request.bucket)
-    // Two kinds of request bypass the replica on this node and go to other nodes. (1) All requests, while the replica
-    // is not a member of its Raft group yet and so does not know the master. (2) Reads with consistency `local`, while
-    // the replica is new and cannot tell how stale its state is.
-    if (
-      queue !== undefined &&
-      queue.replica.serves &&
-      queue.replica.group.isMember &&
-      !(request.consistency === 'local' && queue.reads.isNew(nowMs))
-    ) {
-      if (request.write === undefined) {
-        if (request.consistency === 'local' && !request.needsMaster) {
-          request.stage = 'local'
-          queue.reads.serveLocal(request, nowMs)
-          return true
-        }
-        if (queue.replica.master === undefined) return false
-        const needsMaster =
-          ((request.isWait || request.needsMaster) && !queue.replica.isMaster) || queue.reads.sendsReadsToMaster(nowMs)
-        const elsewhere = needsMaster ? this.#node.cluster.peerOf(queue.replica.master) : undefined
-        if (elsewhere !== undefined) return this.#forward(request, elsewhere, nowMs)
-        request.stage = 'local'
-        request.readMaster = queue.replica.master
-        queue.reads.add(request)
-        return true
-      }
-      if (queue.replica.isMaster) {
-        request.stage = 'local'
-        queue.write(request)
-        return true
-      }
-      const master = queue.replica.master
-      const peer = master === undefined ? undefined : this.#node.cluster.peerOf(master)
-      return peer !== undefined && peer !== this.self && this.#forward(request, peer, nowMs)
+    const target = chooseTarget(request, this.#view, nowMs)
+    if (target === undefined) return false
+    if (typeof target === 'string') return this.#forward(request, target, nowMs)
+    request.stage = 'local'
+    if (request.write !== undefined) target.write(request)
+    else if (mayBeStale(request)) target.reads.serveLocal(request, nowMs)
+    else {
+      request.readMaster = target.replica.master
+      target.reads.add(request)
     }
-    const peer = this.#pick(request)
-    return peer !== undefined && this.#forward(request, peer, nowMs)
-  }
-
-  /**
-   * Chooses a peer for a request whose partition has no replica on this node. The first choice is the peer that last
-   * responded or was named as the master, even if the map no longer places the partition there. If that peer is
-   * unknown, disconnected or has just failed this request, the connected replicas are tried in turn. If none is
-   * connected, all replicas are tried in turn.
-   */
-  #pick(request: ClientRequest): PeerId | undefined {
-    const hint = this.#hints.get(request.partition)
-    // If a replica has just named the master, the request is sent there even if the master is not connected yet.
-    const isJustNamed = request.attempts === 0 && request.target !== undefined
-    if (
-      hint !== undefined &&
-      (isJustNamed || ((request.attempts === 0 || hint !== request.target) && this.#node.transport.isConnected(hint)))
-    )
-      return hint
-    const peers = this.#locations.peersOf(request.partition)
-    const connected = peers.filter((peer) => this.#node.transport.isConnected(peer))
-    const candidates = connected.length > 0 ? connected : peers
-    return candidates[request.attempts % Math.max(1, candidates.length)]
+    return true
   }
 
   /**
@@ -645,66 +526,22 @@ export class Gateway implements RequestOwner {
 
   #onRejected(request: ClientRequest, result: RequestResult & { kind: 'failed' }): void {
     const { code, reason, master } = result
-    const isWrite = request.write !== undefined
-    const mayRespond = !request.uncertain
     if (code === 'not_master' && master !== undefined) request.needsMaster = true
     if (result.forgottenMs !== undefined && request.beganMs !== undefined)
       return this.#onSessionForgotten(request, result.forgottenMs, reason)
-    switch (code) {
-      case 'not_master':
-      case 'misrouted': {
-        const peer = master === undefined ? undefined : this.#node.cluster.peerOf(master)
-        if (peer !== undefined && peer !== request.target && peer !== this.self) {
-          remember(this.#hints, request.partition, peer)
-          request.attempts = 0
-          this.#retry(
-            request,
-            reason,
-            ++request.redirects % REDIRECTS_AT_ONCE_MAX === 0 ? this.#nowMs + RETRY_DELAY_MS : 0
-          )
-        } else {
-          this.#hints.delete(request.partition)
-          this.#retry(request, reason, this.#nowMs + RETRY_DELAY_MS)
-        }
-        return
-      }
-      case 'mastership_lost':
-        if (isWrite) request.uncertain = true
-        this.#hints.delete(request.partition)
-        this.#retry(request, reason, this.#nowMs + RETRY_DELAY_MS)
-        return
-      case 'stopping':
-      case 'storage_failed':
-        this.#hints.delete(request.partition)
-        if (this.#locations.peersOf(request.partition).length === 0 && mayRespond) {
-          this.#finish(request, { kind: 'failed', detail: { code: 'storage_failed', reason } })
-        } else {
-          this.#retry(request, reason, this.#nowMs + RETRY_DELAY_MS)
-        }
-        return
-      case 'overloaded':
-        if (mayRespond)
-          this.#finish(request, { kind: 'failed', detail: { code: 'overloaded', reason, retryAfterSeconds: 1 } })
-        else this.#retry(request, reason, this.#nowMs + OVERLOAD_RETRY_DELAY_MS)
-        return
-      case 'disk_full': {
-        const { memoryBytesMax } = this.#node.disk
-        const budget =
-          memoryBytesMax === undefined || this.#node.options.hasNoReplicas === true ? {} : { memoryBytesMax }
-        if (mayRespond) this.#finish(request, { kind: 'failed', detail: { code: 'disk_full', reason, ...budget } })
-        else this.#retry(request, reason, this.#nowMs + OVERLOAD_RETRY_DELAY_MS)
-        return
-      }
-      case 'value_lost':
-        if (mayRespond || !isWrite) this.#finish(request, { kind: 'failed', detail: { code, key: reason } })
-        else this.#retry(request, `the value of ${reason} is lost`, this.#nowMs + OVERLOAD_RETRY_DELAY_MS)
-        return
-      case 'wrong_type':
-        this.#finish(request, { kind: 'failed', detail: { code, key: readableKey(request.key), type: reason } })
-        return
-      case 'read_timeout':
-        this.#retry(request, reason)
+    const { delayMs, hint, mayHaveWritten, failure, describe } = RETRY_RULES[code]
+    const named = hint === 'follow' && master !== undefined ? this.#node.cluster.peerOf(master) : undefined
+    if (named !== undefined && named !== request.target && named !== this.self) {
+      remember(this.#hints, request.partition, named)
+      request.attempts = 0
+      const shouldPause = ++request.redirects % REDIRECTS_AT_ONCE_MAX === 0
+      return this.#retry(request, reason, shouldPause ? this.#nowMs + delayMs : 0)
     }
+    if (hint !== undefined) this.#hints.delete(request.partition)
+    if (mayHaveWritten && request.write !== undefined) request.uncertain = true
+    const detail = failure?.(request, reason, this.#view)
+    if (detail !== undefined) this.#finish(request, { kind: 'failed', detail })
+    else this.#retry(request, describe?.(reason) ?? reason, this.#nowMs + delayMs)
   }
 
   /**
@@ -779,10 +616,10 @@ export class Gateway implements RequestOwner {
   }
 
   #withoutQuorum(partition: PartitionId, reason: string): KvErrorDetail {
-    const absent = this.#locations.absentNamesOf(partition)
+    const absent = this.#view.locations.absentNamesOf(partition)
     return {
       code: 'no_quorum',
-      partition: this.#locations.positionOf(partition),
+      partition: this.#view.locations.positionOf(partition),
       reason: absent.length === 0 ? reason : `${reason}, and ${absent.join(', ')} cannot be reached`
     }
   }
@@ -794,16 +631,7 @@ export class Gateway implements RequestOwner {
     this.batches.finish(request, this.#node.turn.nowMs)
     this.#deadlines.remove(request)
     if (request.write !== undefined) this.#writes.close(request.sequence)
-    if (request.write?.op === 'two_phase') {
-      this.#twoPhaseCount--
-      return request.callback(response)
-    }
-    this.#waiting--
-    if (request.requester !== undefined) this.#shares.release(request.requester.client, 1)
-    if (request.programBatch === undefined) {
-      if (response.kind === 'failed') this.#failed++
-      else this.#completed++
-    }
+    this.admission.release(request, response.kind === 'failed')
     request.callback(response)
   }
 }

@@ -46,7 +46,7 @@ export class LocalReadBatch {
   }
 
   ended(readCount: number): void {
-    this.#gateway.countNearbyReads(readCount)
+    this.#gateway.admission.countNearbyReads(readCount)
     if (--this.#openCount > 0) return
     // Return no values if the client's permissions were revoked meanwhile: the regular read path then rejects the
     // reads.

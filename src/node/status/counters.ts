@@ -4,12 +4,12 @@ import type { NodeView } from './reports.js'
 
 /**
  * Collects the node's counters and gauges. To add one, add a field to `Counters` (`src/ports/counters.ts`) and fill it
- * in here. Keep the count itself in the component where the event happens, as `Gateway.counts` does.
+ * in here. Keep the count itself in the component where the event happens, as `RequestAdmission.counts` does.
  */
 export function collectCounters(view: NodeView): Counters {
   const { cluster, commit, replicas } = view
   return {
-    requests: view.gateway.counts,
+    requests: view.gateway.admission.counts,
     remembered: view.counts(),
     storage: {
       healthy: commit.failure === undefined,

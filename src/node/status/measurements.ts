@@ -46,7 +46,7 @@ export function collectMeasurements(
 
 function queuesOf({ options: { tuning }, gateway, replicas }: NodeView, received: PeerRequestHandler): QueueUse[] {
   return [
-    { name: 'requests', unit: 'items', used: gateway.counts.waiting, limit: tuning.requestsMax },
+    { name: 'requests', unit: 'items', used: gateway.admission.counts.waiting, limit: tuning.requestsMax },
     { name: 'requests_of_other_nodes', unit: 'items', used: received.waiting, limit: received.requestsMax },
     { name: 'writes_without_master', unit: 'bytes', used: gateway.unroutedBytes, limit: tuning.unroutedBytesMax },
     { name: 'raft_logs', unit: 'bytes', used: replicas.logBytes, limit: (1 + OVERDRAFT_SHARE) * tuning.logRetainBytes }

@@ -36,7 +36,7 @@ suite('a blocking command across partitions', ({ test }) => {
     cancelled.cancel()
     await world.run(100)
     expect.is(cancelled.reply, 'stopping')
-    expect.is(partsOf(world, 'a').gateway.counts.waiting, 0)
+    expect.is(partsOf(world, 'a').gateway.admission.counts.waiting, 0)
     expect.ok([...queuesOf(world, 'a').all()].every(({ workCount }) => workCount === 0))
   })
 

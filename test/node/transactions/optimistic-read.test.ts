@@ -41,9 +41,9 @@ suite('MGET and EXISTS across partitions', ({ test }) => {
       reply: unknown,
       consistency: 'linearizable' | 'local' = 'linearizable'
     ): Promise<number> => {
-      const before = gateway.counts.succeeded
+      const before = gateway.admission.counts.succeeded
       expect.equal(await awaitReplies(world, send(world, 'a', words, { ...OPTIONS, consistency })), [reply])
-      return gateway.counts.succeeded - before
+      return gateway.admission.counts.succeeded - before
     }
     const { nextSequence } = gateway
     expect.is(await count(['mget', ...keys, K1, K2, K3], [...keys, '', null, null]), 8)
