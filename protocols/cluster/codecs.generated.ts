@@ -83,7 +83,6 @@ import type {
   FileSettings,
   FindingKind,
   FindingState,
-  ForwardableMessage,
   FreeSpace,
   GroupPlacement,
   GroupRecovery,
@@ -155,6 +154,7 @@ import type {
   ReplicasRequest,
   ReportedMaster,
   RouteReport,
+  RpcMessage,
   ScalePlan,
   ScalePlanState,
   ScriptCommand,
@@ -7439,7 +7439,7 @@ export const clusterMessageCodec = {
   }
 }
 
-const fieldByForwardableMessageKind = {
+const fieldByRpcMessageKind = {
   'placement-report': 8,
   'change-request': 9,
   'change-reply': 10,
@@ -7474,7 +7474,7 @@ const fieldByForwardableMessageKind = {
   'route-report': 40,
   sightings: 41
 }
-const forwardableMessageDecoders: FrameCodec<ForwardableMessage>['decoders'] = [
+const rpcMessageDecoders: FrameCodec<RpcMessage>['decoders'] = [
   undefined,
   undefined,
   undefined,
@@ -7569,7 +7569,7 @@ const forwardableMessageDecoders: FrameCodec<ForwardableMessage>['decoders'] = [
   readKillReply
 ]
 
-export function writeForwardableMessage(writer: Writer, message: ForwardableMessage): void {
+export function writeRpcMessage(writer: Writer, message: RpcMessage): void {
   switch (message.kind) {
     case 'placement-report': {
       const begun8 = writer.begin(8)
@@ -7772,14 +7772,13 @@ export function writeForwardableMessage(writer: Writer, message: ForwardableMess
   }
 }
 
-export const readForwardableMessage = (reader: Reader): ForwardableMessage | undefined =>
-  decodeOneof(forwardableMessageDecoders, reader)
+export const readRpcMessage = (reader: Reader): RpcMessage | undefined => decodeOneof(rpcMessageDecoders, reader)
 
-export const forwardableMessageCodec = {
-  ...messageCodec('forwardable message', writeForwardableMessage, readForwardableMessage),
+export const rpcMessageCodec = {
+  ...messageCodec('rpc message', writeRpcMessage, readRpcMessage),
   kinds: {
-    kindField: (message: ForwardableMessage): number => fieldByForwardableMessageKind[message.kind],
-    write(writer: Writer, message: ForwardableMessage): void {
+    kindField: (message: RpcMessage): number => fieldByRpcMessageKind[message.kind],
+    write(writer: Writer, message: RpcMessage): void {
       switch (message.kind) {
         case 'placement-report': {
           writePlacementReport(writer, message)
@@ -7915,7 +7914,7 @@ export const forwardableMessageCodec = {
         }
       }
     },
-    decoders: forwardableMessageDecoders
+    decoders: rpcMessageDecoders
   }
 }
 

@@ -1608,7 +1608,7 @@ export interface Sightings {
   readonly sightings: readonly Sighting[]
 }
 
-/** One message of the cluster protocol. The kinds in `ForwardableMessage` go to the handlers of `RpcDispatcher`. */
+/** One message of the cluster protocol. The kinds in `RpcMessage` go to the handlers of `RpcDispatcher`. */
 export type ClusterMessage =
   | Hello
   | ({ readonly kind: 'reject' } & Rejection)
@@ -1657,7 +1657,7 @@ export type ClusterMessage =
   | Sightings
 
 /** Some kinds of `ClusterMessage`. */
-export type ForwardableMessage =
+export type RpcMessage =
   | PlacementReport
   | ChangeRequest
   | ChangeReply

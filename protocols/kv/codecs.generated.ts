@@ -29,6 +29,8 @@ import type {
   EntriesRequest,
   ExpiredResponse,
   ExpiredResult,
+  ExportPageQuery,
+  ExportPageResult,
   Exported,
   FailedResponse,
   FetchRequest,
@@ -37,8 +39,6 @@ import type {
   GetRequest,
   HeadQuery,
   HeadResult,
-  HeldQuery,
-  HeldResult,
   HoldQuery,
   HoldResult,
   IdempotencyEffect,
@@ -145,9 +145,9 @@ import {
   ENTRY_COMMAND_COUNT_MAX,
   ENTRY_ORIGIN_COUNT_MAX,
   ENTRY_REMOVAL_COUNT_MAX,
+  EXPORT_CURSOR_BYTES_MAX,
   FETCH_BYTES_MAX,
   FETCH_RECORD_COUNT_MAX,
-  HELD_CURSOR_BYTES_MAX,
   IDEMPOTENCY_KEY_SIZE_BYTES_MAX,
   INQUIRY_ID_COUNT_MAX,
   KEYS_QUERY_COUNT_MAX,
@@ -3557,11 +3557,11 @@ export function readHoldQuery(reader: Reader): HoldQuery {
 
 export const holdQueryCodec = messageCodec('hold query', writeHoldQuery, readHoldQuery)
 
-export function writeHeldQuery(writer: Writer, message: HeldQuery): void {
-  assert(FORMATS.BucketRange.test(message.buckets), 'an invalid buckets in held query')
+export function writeExportPageQuery(writer: Writer, message: ExportPageQuery): void {
+  assert(FORMATS.BucketRange.test(message.buckets), 'an invalid buckets in export page query')
   writer.uint(1, message.exportNumber)
   writer.bool(2, message.isRelease)
-  assert(message.cursor.length <= HELD_CURSOR_BYTES_MAX, 'cursor out of range')
+  assert(message.cursor.length <= EXPORT_CURSOR_BYTES_MAX, 'cursor out of range')
   writer.bytes(3, message.cursor)
   assert(message.buckets.first <= 1023, 'bucket out of range')
   writer.uint(4, message.buckets.first)
@@ -3575,7 +3575,7 @@ export function writeHeldQuery(writer: Writer, message: HeldQuery): void {
   writer.bytes(7, message.prefix)
 }
 
-export function readHeldQuery(reader: Reader): HeldQuery {
+export function readExportPageQuery(reader: Reader): ExportPageQuery {
   let seen = 0
   let exportNumber = 0
   let isRelease = false
@@ -3593,7 +3593,7 @@ export function readHeldQuery(reader: Reader): HeldQuery {
         isRelease = reader.bool()
         break
       case 3:
-        cursor = reader.bytes(HELD_CURSOR_BYTES_MAX)
+        cursor = reader.bytes(EXPORT_CURSOR_BYTES_MAX)
         break
       case 4: {
         const item = reader.uint() as Bucket
@@ -3622,14 +3622,22 @@ export function readHeldQuery(reader: Reader): HeldQuery {
     }
     seen = markSeen(seen, field)
   }
-  requireFields('held query', seen, 0b10111110)
+  requireFields('export page query', seen, 0b10111110)
   const bucketsGroup: BucketRange = { first: firstBucket, last: lastBucket }
-  if (!FORMATS.BucketRange.test(bucketsGroup)) throw new DecodeError(`an invalid buckets in held query`)
-  const message: HeldQuery = { kind: 'held', exportNumber, isRelease, cursor, database, prefix, buckets: bucketsGroup }
+  if (!FORMATS.BucketRange.test(bucketsGroup)) throw new DecodeError(`an invalid buckets in export page query`)
+  const message: ExportPageQuery = {
+    kind: 'export-page',
+    exportNumber,
+    isRelease,
+    cursor,
+    database,
+    prefix,
+    buckets: bucketsGroup
+  }
   return message
 }
 
-export const heldQueryCodec = messageCodec('held query', writeHeldQuery, readHeldQuery)
+export const exportPageQueryCodec = messageCodec('export page query', writeExportPageQuery, readExportPageQuery)
 
 export function writeAwaitedKey(writer: Writer, message: AwaitedKey): void {
   assert(message.key.length >= 1 && message.key.length <= KEY_SIZE_BYTES_MAX, 'key out of range')
@@ -3874,7 +3882,7 @@ const fieldByQueryKind = {
   place: 4,
   head: 5,
   hold: 6,
-  held: 7,
+  'export-page': 7,
   wait: 8,
   program: 9,
   keys: 10,
@@ -3891,7 +3899,7 @@ const queryDecoders: FrameCodec<Query>['decoders'] = [
   readPlaceQuery,
   readHeadQuery,
   readHoldQuery,
-  readHeldQuery,
+  readExportPageQuery,
   readWaitQuery,
   (reader) => {
     const body = readProgram(reader)
@@ -3939,9 +3947,9 @@ export function writeQuery(writer: Writer, message: Query): void {
       writer.end(begun6)
       break
     }
-    case 'held': {
+    case 'export-page': {
       const begun7 = writer.begin(7)
-      writeHeldQuery(writer, message)
+      writeExportPageQuery(writer, message)
       writer.end(begun7)
       break
     }
@@ -4004,8 +4012,8 @@ export const queryCodec = {
           writeHoldQuery(writer, message)
           break
         }
-        case 'held': {
-          writeHeldQuery(writer, message)
+        case 'export-page': {
+          writeExportPageQuery(writer, message)
           break
         }
         case 'wait': {
@@ -4497,17 +4505,17 @@ export function readHoldResult(reader: Reader): HoldResult | undefined {
 
 export const holdResultCodec = messageCodec('hold result', writeHoldResult, readHoldResult)
 
-export function writeHeldResult(writer: Writer, message: HeldResult): void {
+export function writeExportPageResult(writer: Writer, message: ExportPageResult): void {
   writer.uint(1, message.checksum)
   assert(message.keys.length <= SCAN_BYTES_MAX, 'keys out of range')
   writer.bytes(2, message.keys)
   if (message.cursor !== undefined) {
-    assert(message.cursor.length <= HELD_CURSOR_BYTES_MAX, 'cursor out of range')
+    assert(message.cursor.length <= EXPORT_CURSOR_BYTES_MAX, 'cursor out of range')
     writer.bytes(3, message.cursor)
   }
 }
 
-export function readHeldResult(reader: Reader): HeldResult {
+export function readExportPageResult(reader: Reader): ExportPageResult {
   let seen = 0
   let checksum = 0
   let keys!: Uint8Array
@@ -4521,7 +4529,7 @@ export function readHeldResult(reader: Reader): HeldResult {
         keys = reader.bytes(SCAN_BYTES_MAX)
         break
       case 3:
-        cursor = reader.bytes(HELD_CURSOR_BYTES_MAX)
+        cursor = reader.bytes(EXPORT_CURSOR_BYTES_MAX)
         break
       default:
         reader.skip()
@@ -4529,12 +4537,12 @@ export function readHeldResult(reader: Reader): HeldResult {
     }
     seen = markSeen(seen, field)
   }
-  requireFields('held result', seen, 0b110)
-  const message: HeldResult = { kind: 'held', checksum, keys, cursor }
+  requireFields('export page result', seen, 0b110)
+  const message: ExportPageResult = { kind: 'export-page', checksum, keys, cursor }
   return message
 }
 
-export const heldResultCodec = messageCodec('held result', writeHeldResult, readHeldResult)
+export const exportPageResultCodec = messageCodec('export page result', writeExportPageResult, readExportPageResult)
 
 export function writeWaitResult(writer: Writer, message: WaitResult): void {
   writer.bool(1, message.isReady)
@@ -5201,7 +5209,7 @@ const fieldByQueryResultKind = {
   place: 4,
   head: 5,
   hold: 6,
-  held: 7,
+  'export-page': 7,
   wait: 8,
   program: 9,
   'two-phase': 10,
@@ -5222,7 +5230,7 @@ const queryResultDecoders: FrameCodec<QueryResult>['decoders'] = [
     const body = readHoldResult(reader)
     return body && { kind: 'hold', ...body }
   },
-  readHeldResult,
+  readExportPageResult,
   readWaitResult,
   (reader) => {
     const body = readStoreResult(reader)
@@ -5274,9 +5282,9 @@ export function writeQueryResult(writer: Writer, message: QueryResult): void {
       writer.end(begun6)
       break
     }
-    case 'held': {
+    case 'export-page': {
       const begun7 = writer.begin(7)
-      writeHeldResult(writer, message)
+      writeExportPageResult(writer, message)
       writer.end(begun7)
       break
     }
@@ -5345,8 +5353,8 @@ export const queryResultCodec = {
           writeHoldResult(writer, message)
           break
         }
-        case 'held': {
-          writeHeldResult(writer, message)
+        case 'export-page': {
+          writeExportPageResult(writer, message)
           break
         }
         case 'wait': {

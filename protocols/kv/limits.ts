@@ -102,10 +102,10 @@ export const SCAN_COUNT_MAX = 10_001
  */
 export const SCAN_BYTES_MAX = 4 * MIB
 /**
- * Maximum bytes of the cursor of a `HeldQuery`, which requests a page of an export from the node that holds the export.
+ * Maximum bytes of the cursor of an `ExportPageQuery`.
  * The cursor contains a bucket, a count, a position in a collection, and a record's key.
  */
-export const HELD_CURSOR_BYTES_MAX = KEY_SIZE_BYTES_MAX + 48
+export const EXPORT_CURSOR_BYTES_MAX = KEY_SIZE_BYTES_MAX + 48
 /** The most request ids in an inquiry (a check whether forwarded requests were lost) or in its reply. */
 export const INQUIRY_ID_COUNT_MAX = 4096
 /**

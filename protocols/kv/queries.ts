@@ -34,7 +34,7 @@ export function querySizeGuess(query: Query): number {
     case 'count':
     case 'place':
       return SCAN_OVERHEAD_BYTES_MAX
-    case 'held':
+    case 'export-page':
       return HELD_OVERHEAD_BYTES_MAX + query.cursor.length + query.prefix.length
     case 'hold':
     case 'head':
@@ -64,7 +64,7 @@ export function queryResultSizeGuess(result: QueryResult): number {
       return 24
     case 'hold':
       return HELD_OVERHEAD_BYTES_MAX + 2 * result.databases.length
-    case 'held':
+    case 'export-page':
       return HELD_OVERHEAD_BYTES_MAX + result.keys.length + (result.cursor?.length ?? 0)
   }
 }

@@ -585,8 +585,8 @@ export interface HoldQuery {
 }
 
 /** Requests a page from the node that holds an export. That node needs no replica. */
-export interface HeldQuery {
-  readonly kind: 'held'
+export interface ExportPageQuery {
+  readonly kind: 'export-page'
   readonly exportNumber: number
   /** The export is released, and the result has no keys. */
   readonly isRelease: boolean
@@ -665,7 +665,7 @@ export type Query =
   | PlaceQuery
   | HeadQuery
   | HoldQuery
-  | HeldQuery
+  | ExportPageQuery
   | WaitQuery
   /** only commands that read */
   | { readonly kind: 'program'; readonly program: Program }
@@ -785,8 +785,8 @@ export interface EncodedHoldResult {
   readonly buckets: BucketRange
 }
 
-export interface HeldResult {
-  readonly kind: 'held'
+export interface ExportPageResult {
+  readonly kind: 'export-page'
   /** The CRC-32 of `keys`, which the backup command checks. */
   readonly checksum: number
   /** The page's keys, encoded by `encodeSavedKeys`. May be empty although more pages follow. */
@@ -946,7 +946,7 @@ export type QueryResult =
   | PlaceResult
   | HeadResult
   | ({ readonly kind: 'hold' } & HoldResult)
-  | HeldResult
+  | ExportPageResult
   | WaitResult
   | { readonly kind: 'program'; readonly result: StoreResult }
   /** responds to a command `two_phase` */

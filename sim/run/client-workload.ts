@@ -13,11 +13,11 @@ const RETRY_US_MAX = 200_000
  */
 const LOCAL_READ_EVERY = 4
 /**
- * One in this many linearizable gets first tries `NodeApi.getNearby`, the multi-key fast path of the Redis front end,
+ * One in this many linearizable gets first tries `NodeApi.tryMultiGet`, the multi-key fast path of the Redis front end,
  * provided that its timeout leaves time to fall back to a normal get.
  */
-const NEARBY_READ_EVERY = 3
-const NEARBY_TIMEOUT_MS_MIN = 200
+const MULTI_GET_READ_EVERY = 3
+const MULTI_GET_TIMEOUT_MS_MIN = 200
 
 export interface ClientsListener {
   /** A write was acknowledged by this node. */
@@ -144,12 +144,14 @@ export class ClientWorkload {
     }
     const key = Buffer.from(request.key)
     const timeoutMs = Math.max(1, Math.round(request.timeoutUs / 1000))
-    const isNearby =
-      request.consistency === 'linearizable' && number % NEARBY_READ_EVERY === 0 && timeoutMs >= NEARBY_TIMEOUT_MS_MIN
+    const isMultiGet =
+      request.consistency === 'linearizable' &&
+      number % MULTI_GET_READ_EVERY === 0 &&
+      timeoutMs >= MULTI_GET_TIMEOUT_MS_MIN
     const isSent =
       request.kind === 'get'
-        ? isNearby
-          ? node.getNearby([Buffer.from(`other-${number}`), key], timeoutMs, respond)
+        ? isMultiGet
+          ? node.tryMultiGet([Buffer.from(`other-${number}`), key], timeoutMs, respond)
           : node.get(key, { consistency: request.consistency, timeoutMs }, respond)
         : node.write(
             request.kind === 'set'

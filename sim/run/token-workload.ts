@@ -106,7 +106,7 @@ export class TokenWorkload {
     this.#hasTriedLate ||= isLate
     if (way === 0) node.get(key, options, responded('a get'))
     else if (way === 1)
-      driver.getNearby({ ...options, database: 0, keys: [key], bytesMax: Infinity }, ([found]) => {
+      driver.tryMultiGet({ ...options, database: 0, keys: [key], bytesMax: Infinity }, ([found]) => {
         ended('a get from the own replica', found !== undefined)
       })
     else node.write({ op: 'set', key, value: key }, options, responded('a set'))

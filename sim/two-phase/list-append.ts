@@ -177,7 +177,7 @@ export class ListAppendWorkload extends SimulatedClient {
   }
 
   #readOne(key: string): void {
-    const kind = isList(key) ? 'command' : this.pick(['command', 'get', 'nearby'] as const)
+    const kind = isList(key) ? 'command' : this.pick(['command', 'get', 'multi-get'] as const)
     if (kind === 'command') return void this.#run(kind, [readOf(key)])
     const { timeoutMs } = this.options()
     // A burst is no snapshot, so each of its keys counts as a transaction.
@@ -191,7 +191,7 @@ export class ListAppendWorkload extends SimulatedClient {
           if (response.kind !== 'failed') onValue(0, response.kind === 'value' ? response.value : undefined)
         })
       else
-        node.driver?.getNearby({ database: 0, keys: keys.map(bytesOf), bytesMax: Infinity, timeoutMs }, (values) => {
+        node.driver?.tryMultiGet({ database: 0, keys: keys.map(bytesOf), bytesMax: Infinity, timeoutMs }, (values) => {
           for (const [at, found] of values.entries()) if (found !== undefined) onValue(at, found?.value)
         })
     })

@@ -401,16 +401,16 @@ export class VirtualNode implements Machine {
   }
 
   /**
-   * Reads the last of `keys` linearizably, as the Redis front end does: first in one `NodeApi.getNearby` call for all
+   * Reads the last of `keys` linearizably, as the Redis front end does: first in one `NodeApi.tryMultiGet` call for all
    * `keys`, then with a normal `get` if that call omits the key.
    */
-  getNearby(keys: readonly [...Uint8Array[], Uint8Array], timeoutMs: number, callback: ResponseCallback): boolean {
+  tryMultiGet(keys: readonly [...Uint8Array[], Uint8Array], timeoutMs: number, callback: ResponseCallback): boolean {
     const running = this.#process
     if (running === undefined || this.#isClosed) return false
     const { driver } = running
     const { events } = this.#environment
     const [deadlineMs, told] = [events.nowMs + timeoutMs, this.#wrapCallback(running, callback)]
-    driver.getNearby({ database: 0, keys, bytesMax: Infinity, timeoutMs: timeoutMs / 4 }, (values) => {
+    driver.tryMultiGet({ database: 0, keys, bytesMax: Infinity, timeoutMs: timeoutMs / 4 }, (values) => {
       const found = values.at(-1)
       if (found === undefined)
         driver.get(

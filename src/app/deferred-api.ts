@@ -54,10 +54,10 @@ export function createDeferredApi(driver: () => NodeDriver | undefined): NodeApi
       if (found === undefined) callback(rejection)
       else found.get(key, options, callback)
     },
-    getNearby: (request, callback) => {
+    tryMultiGet: (request, callback) => {
       const found = driver()
       if (found === undefined) callback(request.keys.map(() => undefined))
-      else found.getNearby(request, callback)
+      else found.tryMultiGet(request, callback)
     },
     write: (operation, options, callback) => {
       const found = driver()

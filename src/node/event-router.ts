@@ -3,7 +3,7 @@ import type { Bucket, Epoch, MemberId, PartitionId, PeerId } from '../base/index
 import { isDataKey, parseDataKey } from '../core/disk-format/index.js'
 import type { AppliedCommand } from '../core/kv/index.js'
 import type { Host } from '../core/redis/index.js'
-import type { ClusterMap, MapCommand, ForwardableMessage } from '../../protocols/cluster/index.js'
+import type { ClusterMap, MapCommand, RpcMessage } from '../../protocols/cluster/index.js'
 import type { Comparing, Query } from '../../protocols/kv/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
 import type { Completion, Damage, StoreCall, TimeEstimate } from '../ports/index.js'
@@ -203,7 +203,7 @@ export class EventRouter implements PartListener {
     this.#parts.mapWatches.onChanges(after, commands, this.nowMs)
   }
 
-  onCall(from: PeerId, message: ForwardableMessage): void {
+  onCall(from: PeerId, message: RpcMessage): void {
     this.#parts.calls.step(from, message, this.nowMs)
   }
 

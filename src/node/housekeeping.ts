@@ -68,7 +68,7 @@ function isDataTraffic(input: NodeInput): boolean {
     return input.channel !== 'cluster' && input.channel !== 'membership' && input.channel !== 'urgent'
   return (
     input.kind === 'get' ||
-    input.kind === 'get-nearby' ||
+    input.kind === 'multi-get' ||
     input.kind === 'write' ||
     input.kind === 'store' ||
     input.kind === 'flushed'

@@ -16,8 +16,8 @@ import type {
   MapReport,
   Measurements,
   MemberReport,
-  NearbyRequest,
-  NearbyValue,
+  MultiGetRequest,
+  MultiGetValue,
   NodeApi,
   NodeCounts,
   NodeInput,
@@ -178,8 +178,8 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     })
   }
 
-  getNearby(request: NearbyRequest, respond: (values: readonly NearbyValue[]) => void): void {
-    this.input({ kind: 'get-nearby', request, respond })
+  tryMultiGet(request: MultiGetRequest, respond: (values: readonly MultiGetValue[]) => void): void {
+    this.input({ kind: 'multi-get', request, respond })
   }
 
   write(operation: WriteOperation, options: CallOptions, respond: ResponseCallback): void {

@@ -57,10 +57,10 @@ export type ResponseCallback = (response: KvResponse) => void
 export type ChangeCallback = (failure: KvErrorDetail | undefined) => void
 
 /**
- * The keys to read with `NodeApi.getNearby`. The caller must have checked the keys and the database number against the
- * clients' limits.
+ * The keys to read with `NodeApi.tryMultiGet`. The caller must have checked the keys and the database number against
+ * the clients' limits.
  */
-export interface NearbyRequest extends CallOptions {
+export interface MultiGetRequest extends CallOptions {
   readonly database: number
   readonly keys: readonly Uint8Array[]
   /** No further key is read once the values have this many bytes. */
@@ -70,9 +70,9 @@ export interface NearbyRequest extends CallOptions {
 }
 
 /**
- * The result of `NodeApi.getNearby` for one key. Null if there is no such key, and undefined if the key was not read.
+ * The result of `NodeApi.tryMultiGet` for one key. Null if there is no such key, and undefined if the key was not read.
  */
-export type NearbyValue =
+export type MultiGetValue =
   | { readonly value: Uint8Array; readonly revision: Revision; readonly expiresAtMs?: number }
   | null
   | undefined
@@ -817,7 +817,7 @@ export interface NodeApi extends CallMethods, ReportMethods {
    * replicas are tried, without retries. A collection, or a key that cannot be read this way, is left out with all
    * later keys of its partition: the caller has to read those the usual way.
    */
-  getNearby(request: NearbyRequest, callback: (values: readonly NearbyValue[]) => void): void
+  tryMultiGet(request: MultiGetRequest, callback: (values: readonly MultiGetValue[]) => void): void
   write(operation: WriteOperation, options: CallOptions, callback: ResponseCallback): void
 }
 

@@ -1,7 +1,7 @@
 import type { PartitionId } from '../base/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { ApiCall } from './api-calls.js'
-import type { ResponseCallback, NearbyRequest, NearbyValue } from './node-api.js'
+import type { ResponseCallback, MultiGetRequest, MultiGetValue } from './node-api.js'
 import type { Damage, DiskError, DiskErrorCode, KeyRange, RangeResult } from './disk.js'
 import type { Requester } from './requester.js'
 import type { StoreCall } from './store-api.js'
@@ -25,9 +25,9 @@ export type NodeInput =
       readonly respond: ResponseCallback
     }
   | {
-      readonly kind: 'get-nearby'
-      readonly request: NearbyRequest
-      readonly respond: (values: readonly NearbyValue[]) => void
+      readonly kind: 'multi-get'
+      readonly request: MultiGetRequest
+      readonly respond: (values: readonly MultiGetValue[]) => void
     }
   | {
       readonly kind: 'write'

@@ -12,8 +12,8 @@ import type {
   ByteString,
   CollectionType,
   Consistency,
-  HeldQuery,
-  HeldResult,
+  ExportPageQuery,
+  ExportPageResult,
   HoldResult,
   Program,
   ProgramOutput,
@@ -285,7 +285,7 @@ export type ExportRequest =
    * cursor needs the same filters as the page that returned it.
    */
   | ({ readonly step: 'read'; readonly id: string; readonly cursor: Uint8Array | undefined } & Partial<
-      Pick<HeldQuery, 'buckets' | 'database' | 'prefix'>
+      Pick<ExportPageQuery, 'buckets' | 'database' | 'prefix'>
     >)
   | { readonly step: 'release'; readonly id: string }
 
@@ -308,7 +308,7 @@ export interface HeldResponse extends Omit<HoldResult, 'exportNumber'> {
 export type ExportResponse =
   | HeldResponse
   | { readonly kind: 'held-all'; readonly exports: readonly HeldResponse[] }
-  | ({ readonly kind: 'page' } & Omit<HeldResult, 'kind'>)
+  | ({ readonly kind: 'page' } & Omit<ExportPageResult, 'kind'>)
   | Failed
 
 /** The most keys, prefixes and databases in one watch. */

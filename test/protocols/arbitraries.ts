@@ -28,7 +28,7 @@ import type {
   Configuration,
   ConfiguredPlacement,
   EntryKind,
-  ForwardableMessage,
+  RpcMessage,
   GroupReplica,
   GroupPlacement,
   GroupRecovery,
@@ -889,7 +889,7 @@ const lineage: fc.Arbitrary<Lineage> = fc
       : fc.integer({ min: marks.length, max: 1_000_000 })
     ).map((length) => ({ length, marks }))
   )
-const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
+const rpcMessage: fc.Arbitrary<RpcMessage> = fc.oneof(
   fc.record(
     {
       kind: fc.constant('placement-report' as const),
@@ -1178,7 +1178,7 @@ export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
   }),
   fc.record({ kind: fc.constant('map' as const), map: clusterMap }),
   fc.record({ kind: fc.constant('admit-request' as const), name: nodeName }),
-  forwardable,
+  rpcMessage,
   fc.record({
     kind: fc.constant('map-changes' as const),
     after: epoch,

@@ -242,7 +242,7 @@ export const query: fc.Arbitrary<Query> = oneof(
     group: maybe(record({ name: fc.string(), count: fc.nat() }))
   }),
   record({
-    kind: constant('held'),
+    kind: constant('export-page'),
     exportNumber: revision,
     cursor: fc.uint8Array(),
     isRelease: fc.boolean(),
@@ -282,7 +282,7 @@ export const queryResult: fc.Arbitrary<QueryResult> = oneof(
     keyCount: revision,
     databases: fc.array(fc.nat(0xffff))
   }),
-  record({ kind: constant('held'), keys: fc.uint8Array(), checksum: fc.nat(2 ** 32 - 1), cursor: keyOrNone }),
+  record({ kind: constant('export-page'), keys: fc.uint8Array(), checksum: fc.nat(2 ** 32 - 1), cursor: keyOrNone }),
   record({ kind: constantFrom('transaction', 'program'), result: storeResult }),
   record({ kind: constant('wait'), isReady: fc.boolean() }),
   record({

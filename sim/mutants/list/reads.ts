@@ -53,7 +53,7 @@ export const readMutants: readonly Mutant[] = [
     seedsMax: 20
   },
   {
-    id: 'nearby-reads-skip-the-read-index',
+    id: 'multi-get-skips-the-read-index',
     area: 'reads',
     about: "Many keys at once are read from a replica's applied state, without waiting for a read index.",
     breaks: 'linearizable reads',

@@ -1,17 +1,17 @@
 import { assert } from '../../base/index.js'
 import type { MemberId, PeerId } from '../../base/index.js'
-import type { ClusterMessage, ForwardableMessage } from '../../../protocols/cluster/index.js'
+import type { ClusterMessage, RpcMessage } from '../../../protocols/cluster/index.js'
 import type { KvResponseMessage } from '../../../protocols/kv/index.js'
 import { COSTLY_KINDS } from '../cluster/cluster.js'
 import { PeerRateLimiter } from '../connections/peer-rate-limiter.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 
-type Kind = ForwardableMessage['kind']
-type MessageOf<Of extends string> = Extract<ForwardableMessage, { readonly kind: Of }>
+type Kind = RpcMessage['kind']
+type MessageOf<Of extends string> = Extract<RpcMessage, { readonly kind: Of }>
 type NameOf<Of> = Of extends { readonly kind: `${infer Name}-request`; readonly id: number } ? Name : never
 
 /** The name of an RPC, a pair of messages with an id: `plan` stands for `plan-request` and `plan-reply`. */
-export type RpcName = NameOf<ForwardableMessage>
+export type RpcName = NameOf<RpcMessage>
 /** The fields of an RPC's request, and of its reply, without kind and id. */
 export type RpcRequest<Name extends RpcName> = Omit<MessageOf<`${Name}-request`>, 'kind' | 'id'>
 export type RpcReply<Name extends RpcName> = Omit<MessageOf<`${Name}-reply`>, 'kind' | 'id'>
@@ -70,7 +70,7 @@ export class RpcDispatcher {
    * need be through a relay. The message may be lost, so a sender that needs a response has to retry.
    * @returns whether the message may reach at least one of them
    */
-  send(peers: readonly PeerId[], message: ForwardableMessage): boolean {
+  send(peers: readonly PeerId[], message: RpcMessage): boolean {
     const { outbox, cluster, health, options } = this.#node
     let isSent = false
     for (const peer of peers) {
@@ -84,7 +84,7 @@ export class RpcDispatcher {
   }
 
   /** Like `send`, to the voters of the system partition, whose master is the coordinator. */
-  sendToVoters(message: ForwardableMessage): boolean {
+  sendToVoters(message: RpcMessage): boolean {
     const { cluster } = this.#node
     return this.send(cluster.map?.systemVoters.flatMap((voter) => cluster.peerOf(voter) ?? []) ?? [], message)
   }
@@ -140,7 +140,7 @@ export class RpcDispatcher {
   }
 
   /** Handles a message from a connected peer that belongs to this cluster. */
-  step(from: PeerId, message: ForwardableMessage, nowMs: number): void {
+  step(from: PeerId, message: RpcMessage, nowMs: number): void {
     const { cluster } = this.#node
     const handler = this.#handlers.get(message.kind)
     const isAllowed = handler?.from === 'trusted' ? cluster.entry.isTrusted(from) : cluster.isMember(from)
@@ -168,8 +168,5 @@ export class RpcDispatcher {
 }
 
 /** Builds a message. The types of the callers' parameters make sure that `fields` fit `kind`. */
-export const buildMessage = (
-  kind: `${RpcName}-${'request' | 'reply'}`,
-  id: number,
-  fields: object
-): ForwardableMessage => ({ ...fields, kind, id }) as ForwardableMessage
+export const buildMessage = (kind: `${RpcName}-${'request' | 'reply'}`, id: number, fields: object): RpcMessage =>
+  ({ ...fields, kind, id }) as RpcMessage

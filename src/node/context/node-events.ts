@@ -1,5 +1,5 @@
 import type { Epoch, MemberId, PartitionId, PeerId } from '../../base/index.js'
-import type { ClusterMap, MapCommand, ForwardableMessage } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, MapCommand, RpcMessage } from '../../../protocols/cluster/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/replication/index.js'
 import type { Hello } from '../connections/link.js'
 
@@ -43,7 +43,7 @@ export interface NodeEvents {
    */
   onMapChanges(after: Epoch, commands: readonly MapCommand[]): void
   /** Called when a peer of this cluster has sent an RPC request or response, which is meant for `RpcDispatcher`. */
-  onCall(from: PeerId, message: ForwardableMessage): void
+  onCall(from: PeerId, message: RpcMessage): void
   /** Whether the member's node is alive or suspect, according to the SWIM failure detector. */
   isPresent(member: MemberId): boolean
   /**

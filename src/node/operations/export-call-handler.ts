@@ -4,8 +4,8 @@
  */
 import { overloaded, toBucket } from '../../base/index.js'
 import { ALL_BUCKETS } from '../../core/disk-format/index.js'
-import { HELD_CURSOR_BYTES_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
-import type { HeldQuery, HoldResult } from '../../../protocols/kv/index.js'
+import { EXPORT_CURSOR_BYTES_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import type { ExportPageQuery, HoldResult } from '../../../protocols/kv/index.js'
 import type { ExportRequest, ExportResponse, HeldResponse, StoreOptions } from '../../ports/index.js'
 import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
 import { PeerRequestTable, sendQuery } from '../calls/peer-request-table.js'
@@ -105,7 +105,7 @@ export class ExportCallHandler {
     const { cursor = NOTHING, buckets = ALL_BUCKETS, database, prefix = NOTHING } = read ?? {}
     if (!Number.isSafeInteger(Number(exportNumber)))
       return respond(failure({ code: 'bad_request', field: 'id', reason: 'is not that of an export' }))
-    if (cursor.length > HELD_CURSOR_BYTES_MAX)
+    if (cursor.length > EXPORT_CURSOR_BYTES_MAX)
       return respond(failure({ code: 'bad_request', field: 'cursor', reason: 'is not that of a page' }))
     if (buckets.first > buckets.last)
       return respond(failure({ code: 'bad_request', field: 'last', reason: 'must not be below "first"' }))
@@ -119,8 +119,8 @@ export class ExportCallHandler {
       return respond(gone('its node cannot be reached'))
     if (this.fetching.count >= FETCHING_COUNT_MAX)
       return respond(failure(overloaded(`${FETCHING_COUNT_MAX} pages of backups are being read`)))
-    const query: HeldQuery = {
-      kind: 'held',
+    const query: ExportPageQuery = {
+      kind: 'export-page',
       exportNumber: Number(exportNumber),
       cursor,
       buckets,
@@ -149,7 +149,7 @@ export class ExportCallHandler {
 function toResponse(result: RequestResult): ExportResponse {
   if (result.kind === 'failed')
     return result.code === 'overloaded' ? failure(overloaded(result.reason)) : gone(result.reason)
-  if (result.kind !== 'query' || result.result.kind !== 'held')
+  if (result.kind !== 'query' || result.result.kind !== 'export-page')
     return failure({ code: 'internal', reason: `a node responded to the read of an export with "${result.kind}"` })
   const { keys, checksum, cursor } = result.result
   return { kind: 'page', keys, checksum, cursor }

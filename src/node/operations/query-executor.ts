@@ -67,7 +67,7 @@ export class QueryExecutor {
         return
       }
       case 'claims':
-      case 'held':
+      case 'export-page':
       case 'place':
         work.settle(failed('misrouted', 'a replica keeps no cursors'))
     }

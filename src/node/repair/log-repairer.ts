@@ -48,7 +48,7 @@ export class LogRepairer {
     const { map } = cluster
     for (const replica of replicas.all) {
       const first = replica.damagedBoot?.wanted?.first
-      if (first === undefined || map === undefined || nowMs < replica.ledAtMs + RETRY_MS.min) continue
+      if (first === undefined || map === undefined || nowMs < replica.lastMasterContactMs + RETRY_MS.min) continue
       const before = this.#attempts.get(replica)
       if (before !== undefined && (before.isRestored || nowMs < before.retry.untilMs)) continue
       const { partition } = replica

@@ -1,6 +1,6 @@
 import type { Bucket } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import type { NearbyRequest, NearbyValue } from '../../ports/index.js'
+import type { MultiGetRequest, MultiGetValue } from '../../ports/index.js'
 import { NO_KEY } from '../replicas/proposals/pending-request.js'
 import type { PendingRead, ReadableReplica } from '../replicas/proposals/pending-request.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
@@ -8,20 +8,20 @@ import type { RequestQueue } from '../replicas/proposals/request-queue.js'
 import type { Gateway } from './gateway.js'
 
 /**
- * Reads many keys from this node's own replicas, for one call of `NodeApi.getNearby`. The keys of one partition are
+ * Reads many keys from this node's own replicas, for one call of `NodeApi.tryMultiGet`. The keys of one partition are
  * queued at its replica as a single read. Nothing is forwarded or retried.
  */
 export class LocalReadBatch {
-  readonly request: NearbyRequest
+  readonly request: MultiGetRequest
   readonly buckets: Bucket[] = []
-  readonly values: NearbyValue[] = []
+  readonly values: MultiGetValue[] = []
   /** The total size of the values that this batch has read, in bytes. */
   readBytes = 0
-  readonly #callback: (values: readonly NearbyValue[]) => void
+  readonly #callback: (values: readonly MultiGetValue[]) => void
   readonly #gateway: Gateway
   #openCount = 0
 
-  constructor(request: NearbyRequest, gateway: Gateway, callback: (values: readonly NearbyValue[]) => void) {
+  constructor(request: MultiGetRequest, gateway: Gateway, callback: (values: readonly MultiGetValue[]) => void) {
     this.request = request
     this.#gateway = gateway
     this.#callback = callback
@@ -46,7 +46,7 @@ export class LocalReadBatch {
   }
 
   ended(readCount: number): void {
-    this.#gateway.admission.countNearbyReads(readCount)
+    this.#gateway.admission.countMultiGetReads(readCount)
     if (--this.#openCount > 0) return
     // Return no values if the client's permissions were revoked meanwhile: the regular read path then rejects the
     // reads.

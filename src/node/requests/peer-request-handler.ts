@@ -3,7 +3,7 @@ import type { Bucket, PeerId } from '../../base/index.js'
 import { transactionBucket, writeBucket } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
-import type { HeldQuery, KvRequestMessage, KvResponseMessage, PlaceQuery } from '../../../protocols/kv/index.js'
+import type { ExportPageQuery, KvRequestMessage, KvResponseMessage, PlaceQuery } from '../../../protocols/kv/index.js'
 import { PeerRateLimiter } from '../connections/peer-rate-limiter.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { isProgram } from './client-request.js'
@@ -28,7 +28,7 @@ interface CursorLookup {
 
 /** Serves queries for the exports that this node keeps open for backups. `ExportRegistry` implements it. */
 interface ExportSource {
-  respond(query: HeldQuery, settle: (result: RequestResult) => void): void
+  respond(query: ExportPageQuery, settle: (result: RequestResult) => void): void
 }
 
 /** Tells which of this node's blocking commands still have a client. `BlockingCommandRunner` implements it. */
@@ -108,7 +108,7 @@ export class PeerRequestHandler {
       settle({ kind: 'query', result: { kind: 'place', after: this.#scanCursors.keyOf(request.query) }, ageMsMax: 0 })
       return
     }
-    if (request.op === 'query' && request.query.kind === 'held')
+    if (request.op === 'query' && request.query.kind === 'export-page')
       return this.#exportRegistry.respond(request.query, settle)
     if (request.op === 'query' && request.query.kind === 'claims')
       return this.#claims.confirmClaims(request.query.tickets, (tickets) =>

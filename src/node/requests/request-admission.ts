@@ -39,7 +39,7 @@ export class RequestAdmission {
   }
 
   /** Counts the reads that `LocalReadBatch` has served without the gateway. */
-  countNearbyReads(count: number): void {
+  countMultiGetReads(count: number): void {
     this.#succeeded += count
   }
 

@@ -9,8 +9,8 @@ import { KEY_BYTES_MAX, REQUEST_KINDS, REQUEST_OUTCOMES } from '../../ports/inde
 import type {
   BlockResponse,
   Failed,
-  NearbyRequest,
-  NearbyValue,
+  MultiGetRequest,
+  MultiGetValue,
   NodeInput,
   ProgramResponse,
   ProgramRequest,
@@ -30,7 +30,7 @@ const SAMPLES_PER_SECOND = 250
 
 /** The kinds of client request that `RequestMeter` counts, in the form in which the node receives them. */
 export type MeteredRequest =
-  | Extract<NodeInput, { readonly kind: 'get' | 'get-nearby' | 'write' }>
+  | Extract<NodeInput, { readonly kind: 'get' | 'multi-get' | 'write' }>
   | Extract<StoreCall, { readonly respond: unknown }>
 
 export interface CompletedRequest {
@@ -151,7 +151,7 @@ export class RequestMeter {
         else this.#count(tallies[request.call === 'export' ? 'scan' : request.call], 1) // a page of a backup is much like one of a scan
       } else if (request.kind === 'write') this.#key(this.#tallyOf(request.operation.op), 0, request.operation.key)
       else if (request.kind === 'get') this.#key(tallies.get, 0, request.key)
-      else this.#nearby(request.request, response as readonly NearbyValue[])
+      else this.#multiGet(request.request, response as readonly MultiGetValue[])
     }
     if (slowest.key !== undefined) this.#keys.recordSlow(slowest.database, slowest.key, slowest.ms, slowest.isWrite)
     slowest.key = undefined
@@ -247,10 +247,10 @@ export class RequestMeter {
   }
 
   /**
-   * Adds to the request statistics the keys that `NodeApi.getNearby`, the fast path for reads, has served. A key that
+   * Adds to the request statistics the keys that `NodeApi.tryMultiGet`, the fast path for reads, has served. A key that
    * it could not serve is retried on the regular path, and counted there.
    */
-  #nearby({ database, keys }: NearbyRequest, values: readonly NearbyValue[]): void {
+  #multiGet({ database, keys }: MultiGetRequest, values: readonly MultiGetValue[]): void {
     let count = 0
     for (let at = 0; at < values.length; at++) {
       if (values[at] === undefined) continue

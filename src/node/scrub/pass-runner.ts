@@ -1,5 +1,5 @@
 import type { Bucket, BucketRange, MemberId, PeerId } from '../../base/index.js'
-import type { CompareVerdict, CompareVote, ForwardableMessage } from '../../../protocols/cluster/index.js'
+import type { CompareVerdict, CompareVote, RpcMessage } from '../../../protocols/cluster/index.js'
 import type { Comparing } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
 import { FROM_MEMBERS } from '../calls/rpc-dispatcher.js'
@@ -207,7 +207,7 @@ export class ScrubPassRunner implements BucketScanOwner {
     pass.done?.(scan.state === 'walked' ? scan.readings : undefined)
   }
 
-  #send(to: MemberId, message: ForwardableMessage): void {
+  #send(to: MemberId, message: RpcMessage): void {
     const peer = this.#node.cluster.peerOf(to)
     if (peer !== undefined) this.#calls.send([peer], message)
   }

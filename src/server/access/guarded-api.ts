@@ -116,7 +116,7 @@ export function guardedApi(
       if (error === undefined) api.get(key, { timeoutMs, consistency, requester }, callback)
       else callback(failed(error))
     },
-    getNearby: ({ keys }, callback) => {
+    tryMultiGet: ({ keys }, callback) => {
       callback(keys.map(() => undefined))
     },
     write: (operation, { timeoutMs }, callback) => {

@@ -8,7 +8,7 @@ import type { Address } from './sentinel/addresses.js'
 export interface RedisNode extends Pick<
   NodeApi,
   | 'store'
-  | 'getNearby'
+  | 'tryMultiGet'
   | 'isSinglePartition'
   | 'write'
   | 'status'

@@ -1,5 +1,5 @@
 import { Prng, toEpoch } from '../../../src/base/index.js'
-import type { ForwardableMessage } from '../../../protocols/cluster/index.js'
+import type { RpcMessage } from '../../../protocols/cluster/index.js'
 import { FROM_MEMBERS } from '../../../src/node/calls/rpc-dispatcher.js'
 import { CoordinatorRpc } from '../../../src/node/calls/coordinator-rpc.js'
 import { createIdGenerator, PendingCallTable } from '../../../src/node/calls/pending-call-table.js'
@@ -45,7 +45,7 @@ suite('calls between nodes', ({ test }) => {
   })
 
   test("to the coordinator take the first reply that has their id and is a member's", () => {
-    const sent: ForwardableMessage[] = []
+    const sent: RpcMessage[] = []
     const calls = fakeCalls({ sendToVoters: (message) => sent.push(message) > 0 })
     const rpc = new CoordinatorRpc(calls, 'settings', new Prng('ids'), {
       from: 'trusted',

@@ -4,7 +4,7 @@ import { applyMapCommand } from '../../../src/core/cluster-map/index.js'
 import type { RpcDispatcher } from '../../../src/node/calls/rpc-dispatcher.js'
 import { MapChangeProposer } from '../../../src/node/coordinator/map-change-proposer.js'
 import type { ChangeResult } from '../../../src/node/coordinator/map-change-proposer.js'
-import type { ClusterMap, ForwardableMessage, MapCommand } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, RpcMessage, MapCommand } from '../../../protocols/cluster/index.js'
 import { createTestMap, nodeName, peerOf } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 import { fake, fakeCalls, fakeContext } from '../fake-context.js'
@@ -26,7 +26,7 @@ class MapChangeCluster {
   isOpen = false
   isMapOutdated = false
   readonly proposed: MapCommand[] = []
-  readonly sent: Array<{ from: number; to: PeerId; message: ForwardableMessage }> = []
+  readonly sent: Array<{ from: number; to: PeerId; message: RpcMessage }> = []
   readonly calls = new Map<MapChangeProposer, RpcDispatcher>()
   readonly #changes = new Map<number, MapChangeProposer>()
 
@@ -36,7 +36,7 @@ class MapChangeCluster {
   }
 
   restart(number: number): MapChangeProposer {
-    const send = (peers: readonly PeerId[], message: ForwardableMessage): boolean => {
+    const send = (peers: readonly PeerId[], message: RpcMessage): boolean => {
       if (this.isAlone) return false
       for (const to of peers) this.sent.push({ from: number, to, message })
       return true

@@ -58,7 +58,7 @@ suite('a node that meets a second cluster', ({ test }) => {
         expect.match(JSON.stringify(response), /"not_ready".*move their data directories away/)
       let values: unknown
       const request = { database: 0, keys: [Buffer.from('key')], bytesMax: 1000, timeoutMs: 1000 }
-      world.node('a').driver?.getNearby(request, (given) => (values = given))
+      world.node('a').driver?.tryMultiGet(request, (given) => (values = given))
       await world.run(100)
       expect.equal(values, [undefined])
       const { pubsub, store } = world.node('a').driver!

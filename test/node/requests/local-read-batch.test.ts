@@ -1,5 +1,5 @@
 import type { World } from '../../../sim/world/world.js'
-import type { NearbyRequest, NearbyValue } from '../../../src/ports/index.js'
+import type { MultiGetRequest, MultiGetValue } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 import { startGrownCluster } from '../scaling-world.js'
 import { callStore, transact } from '../store-world.js'
@@ -7,11 +7,11 @@ import { setOf } from '../watch-client.js'
 
 const LEFT_OUT = 'left out'
 
-async function nearby(
+async function multiGet(
   world: World,
   at: string,
   keys: readonly string[],
-  given: Partial<NearbyRequest> = {}
+  given: Partial<MultiGetRequest> = {}
 ): Promise<Array<string | null>> {
   const request = {
     database: 0,
@@ -20,8 +20,8 @@ async function nearby(
     timeoutMs: 100,
     ...given
   }
-  const values = await callStore<readonly NearbyValue[]>(world, at, (_store, callback) => {
-    world.node(at).driver?.getNearby(request, callback)
+  const values = await callStore<readonly MultiGetValue[]>(world, at, (_store, callback) => {
+    world.node(at).driver?.tryMultiGet(request, callback)
   })
   return values.map((found) => (found === undefined ? LEFT_OUT : found && Buffer.from(found.value).toString()))
 }
@@ -32,7 +32,7 @@ suite('reads of many keys from the replicas of one node', ({ test }) => {
     const seen: string[] = []
     for (const at of 'abcd') {
       await transact(world, 'a', [setOf('x', at)], { database: 3 })
-      seen.push(JSON.stringify(await nearby(world, at, ['x', 'y'], { database: 3 })).replace(`"${at}"`, 'new'))
+      seen.push(JSON.stringify(await multiGet(world, at, ['x', 'y'], { database: 3 })).replace(`"${at}"`, 'new'))
     }
     expect.equal(seen.sort(), [`["${LEFT_OUT}","${LEFT_OUT}"]`, '[new,null]', '[new,null]', '[new,null]'])
   })
@@ -41,8 +41,8 @@ suite('reads of many keys from the replicas of one node', ({ test }) => {
     const world = await startGrownCluster('nearby order', 'a', 4)
     const keys = Array.from({ length: 20 }, (_, i) => `key ${i + 10}`)
     for (const key of keys) await transact(world, 'a', [setOf(key, key)])
-    expect.equal(await nearby(world, 'a', keys), keys)
-    expect.is((await nearby(world, 'a', keys, { bytesMax: 13 })).filter((value) => value !== LEFT_OUT).length, 3)
+    expect.equal(await multiGet(world, 'a', keys), keys)
+    expect.is((await multiGet(world, 'a', keys, { bytesMax: 13 })).filter((value) => value !== LEFT_OUT).length, 3)
   })
 
   test('leave out a key that has expired by the clock but not by the log, and the keys of its partition that follow it', async () => {
@@ -53,9 +53,9 @@ suite('reads of many keys from the replicas of one node', ({ test }) => {
       [setOf('first', '1'), { ...setOf('ends', '2'), expiry: { kind: 'after', ms: 50 } }, setOf('last', '3')],
       { database: 1 }
     )
-    expect.equal(await nearby(world, 'a', ['first', 'ends', 'last'], { database: 1 }), ['1', '2', '3'])
+    expect.equal(await multiGet(world, 'a', ['first', 'ends', 'last'], { database: 1 }), ['1', '2', '3'])
     await world.run(60)
-    expect.equal(await nearby(world, 'a', ['first', 'ends', 'last'], { database: 1 }), ['1', LEFT_OUT, LEFT_OUT])
+    expect.equal(await multiGet(world, 'a', ['first', 'ends', 'last'], { database: 1 }), ['1', LEFT_OUT, LEFT_OUT])
   })
 
   test('leave out all keys, soon, if there is no quorum', async () => {
@@ -63,7 +63,7 @@ suite('reads of many keys from the replicas of one node', ({ test }) => {
     for (const name of 'bc') world.crash(name)
     const fromMs = world.nowMs
     expect.equal(
-      await nearby(world, 'a', [...'abcdefgh']),
+      await multiGet(world, 'a', [...'abcdefgh']),
       Array.from({ length: 8 }, () => LEFT_OUT)
     )
     expect.ok(world.nowMs - fromMs <= 250, `after ${world.nowMs - fromMs} ms`)

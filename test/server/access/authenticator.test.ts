@@ -224,7 +224,7 @@ suite('what a token may do', ({ test }) => {
     api.changeTokens(unread, options, ignore)
     api.changeMember(unread, unread, options, ignore)
     api.cancelPlan(options, ignore)
-    api.getNearby({ database: 0, keys: [bytes('x')], bytesMax: 1, timeoutMs: 1 }, ignore)
+    api.tryMultiGet({ database: 0, keys: [bytes('x')], bytesMax: 1, timeoutMs: 1 }, ignore)
     expect.equal([api.accessList(), reached], [undefined, []])
   })
 

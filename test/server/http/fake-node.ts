@@ -86,7 +86,7 @@ export class FakeNode implements NodeApi {
     })
   }
 
-  getNearby(): void {
+  tryMultiGet(): void {
     throw new Error('HTTP does not use this')
   }
 

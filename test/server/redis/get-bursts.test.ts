@@ -3,14 +3,14 @@
  * must behave exactly like the normal path.
  */
 import { MIB, toRevision } from '../../../src/base/index.js'
-import type { NearbyValue } from '../../../src/ports/index.js'
+import type { MultiGetValue } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { converse, withRedis } from './fixture.js'
 import { CLOSED } from './resp-client.js'
 import type { RespClient } from './resp-client.js'
 
-const found = (value: string): NearbyValue => ({ value: Buffer.from(value), revision: toRevision(1) })
+const found = (value: string): MultiGetValue => ({ value: Buffer.from(value), revision: toRevision(1) })
 
 /**
  * Waits until the server has read everything that was sent to it so far. Two `PING` round trips on the connection

@@ -2,8 +2,8 @@ import type { KvErrorDetail } from '../../../src/base/index.js'
 import { hasWrites } from '../../../src/core/redis/index.js'
 import type {
   ProgramRequest,
-  NearbyRequest,
-  NearbyValue,
+  MultiGetRequest,
+  MultiGetValue,
   NodeApi,
   Requester,
   StoreApi
@@ -33,13 +33,13 @@ export interface StoreCall {
 }
 
 /**
- * An intercepted call to `getNearby`, the node's bulk read for a burst of consecutive `GET`s. The test completes it.
+ * An intercepted call to `tryMultiGet`, the node's bulk read for a burst of consecutive `GET`s. The test completes it.
  */
 export interface HeldBurst {
-  readonly request: NearbyRequest
+  readonly request: MultiGetRequest
   /** Passes this intercepted read on to the real node, and delivers the node's result. */
   pass(): void
-  reply(values: readonly NearbyValue[]): void
+  reply(values: readonly MultiGetValue[]): void
 }
 
 /**
@@ -93,7 +93,7 @@ export class InterceptingNode implements RedisNode {
   }
 
   /**
-   * Intercepts the next call to `getNearby`, the node's bulk read for a burst of consecutive `GET`s. The test must
+   * Intercepts the next call to `tryMultiGet`, the node's bulk read for a burst of consecutive `GET`s. The test must
    * complete the call.
    */
   nextBurst(): Promise<HeldBurst> {
@@ -170,13 +170,13 @@ export class InterceptingNode implements RedisNode {
    * The node's bulk read for consecutive `GET`s. While a test intercepts calls, it reads no key, so that the server
    * falls back to ordinary reads, which reach `onCall` as transactions.
    */
-  readonly getNearby: NodeApi['getNearby'] = (request, reply) => {
+  readonly tryMultiGet: NodeApi['tryMultiGet'] = (request, reply) => {
     const burst = {
       request,
       reply,
       pass: () => {
         this.#call('transact', undefined, request, reply, (told) => {
-          this.#driver.getNearby(request, told)
+          this.#driver.tryMultiGet(request, told)
         })
       }
     }

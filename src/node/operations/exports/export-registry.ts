@@ -14,7 +14,7 @@ import {
 } from '../../../core/kv/index.js'
 import { tagBucket } from '../../../core/placement/index.js'
 import { collectionTypeOf, encodeSavedKeys } from '../../../../protocols/kv/index.js'
-import type { HeldQuery, HoldResult, SavedKey, StoredValue } from '../../../../protocols/kv/index.js'
+import type { ExportPageQuery, HoldResult, SavedKey, StoredValue } from '../../../../protocols/kv/index.js'
 import type { Damage, KeyRange } from '../../../ports/index.js'
 import { DiskError } from '../../../ports/index.js'
 import { FETCHED_TOGETHER_MAX, fetchAll, describeFetchFailure } from '../../context/record-repairs.js'
@@ -105,7 +105,7 @@ function buildPage(keys: readonly SavedKey[], next: ExportPosition | undefined):
   const bytes = encodeSavedKeys(keys)
   return {
     kind: 'query',
-    result: { kind: 'held', keys: bytes, checksum: crc32(bytes), cursor: next && encodeCursor(next) },
+    result: { kind: 'export-page', keys: bytes, checksum: crc32(bytes), cursor: next && encodeCursor(next) },
     ageMsMax: 0
   }
 }
@@ -198,7 +198,7 @@ export class ExportRegistry {
    * Handles a request to read a page of an export or to release that export. Calls `settle` once with the result, now
    * or later. A failure other than `overloaded` means that the export cannot be read any more.
    */
-  respond(query: HeldQuery, settle: (result: RequestResult) => void): void {
+  respond(query: ExportPageQuery, settle: (result: RequestResult) => void): void {
     const { exportNumber, cursor, isRelease } = query
     const { ranges, repairs, turn } = this.#node
     const held = this.#held.get(exportNumber)
@@ -304,10 +304,10 @@ function decodeCursor(cursor: Uint8Array, { first, last }: BucketRange): ExportP
   return inside.number === 0 ? place : { ...place, inside }
 }
 
-const isUnfiltered = ({ database, prefix }: HeldQuery): boolean => database === undefined && prefix.length === 0
+const isUnfiltered = ({ database, prefix }: ExportPageQuery): boolean => database === undefined && prefix.length === 0
 
 /** Returns a function that lists, in order, a bucket's record ranges for the export's database and prefix. */
-function selectedRanges(counts: PartitionCounters, query: HeldQuery): (bucket: Bucket) => readonly KeyRange[] {
+function selectedRanges(counts: PartitionCounters, query: ExportPageQuery): (bucket: Bucket) => readonly KeyRange[] {
   if (isUnfiltered(query)) return () => [{ from: NOTHING, to: VALUE_RECORDS_END }]
   const { database: wanted, prefix } = query
   const [span, tagged] = [spanOf({ prefix }), tagBucket(prefix)]
@@ -325,7 +325,7 @@ function selectedRanges(counts: PartitionCounters, query: HeldQuery): (bucket: B
  * Plans the disk reads for the next page of a partition's export. They start at `place`, and cover as many non-empty
  * buckets as are expected to fill the page.
  */
-function readsFrom(counts: PartitionCounters, query: HeldQuery, place: ExportPosition): BucketRead[] {
+function readsFrom(counts: PartitionCounters, query: ExportPageQuery, place: ExportPosition): BucketRead[] {
   const rangesIn = selectedRanges(counts, query)
   const reads: BucketRead[] = []
   let remainingCount = Math.min(PAGE_COUNT_MAX, (PAGE_BYTES_MAX * counts.keyCount) / Math.max(1, counts.sizeBytes))
@@ -360,7 +360,7 @@ function readsFrom(counts: PartitionCounters, query: HeldQuery, place: ExportPos
  */
 function collect(
   { counts, trees, onDamage, ownCursors }: OpenExport,
-  query: HeldQuery,
+  query: ExportPageQuery,
   place: ExportPosition,
   reads: readonly BucketRead[],
   results: readonly BucketResult[],

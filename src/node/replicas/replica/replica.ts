@@ -51,7 +51,7 @@ export class Replica implements ReplicaCore {
    */
   isReceiving = false
   /** While the replica `isDamaged`: when it last heard from a master, or else when it was opened. */
-  ledAtMs: number
+  lastMasterContactMs: number
   /** The time of the last message, tick or repair. */
   nowMs: number
   readonly #group: ReplicationGroup
@@ -75,7 +75,7 @@ export class Replica implements ReplicaCore {
     this.warnings = new ReplicaWarningLogger(parts.log, options.partition)
     this.records = records
     this.retention = new LogRetention(parts.budget, records)
-    this.nowMs = this.ledAtMs = nowMs
+    this.nowMs = this.lastMasterContactMs = nowMs
     const group = new ReplicationGroup(options, boot, parts.random, nowMs, parts.schedule.liveness, parts.windows)
     this.group = this.#group = group
     this.executor = new EffectExecutor(this, group, parts, listener)
@@ -178,7 +178,7 @@ export class Replica implements ReplicaCore {
     const { phase } = this.lifecycle
     const response = phase.kind === 'damaged' ? phase.responder.step(from, message) : undefined
     if (response === undefined) return
-    this.ledAtMs = nowMs
+    this.lastMasterContactMs = nowMs
     this.#parts.events.sendToMember(from, response)
   }
 

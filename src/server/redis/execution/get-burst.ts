@@ -1,4 +1,4 @@
-import type { NearbyValue } from '../../../ports/index.js'
+import type { MultiGetValue } from '../../../ports/index.js'
 import type { RedisNode } from '../options.js'
 import { encodedSize, encodeValues } from '../resp/runs.js'
 import { EncodedReply } from '../resp/outgoing.js'
@@ -33,7 +33,7 @@ export interface BurstHost<Get> {
 }
 
 /**
- * The fast path for pipelined `GET`s on an otherwise idle connection: one `NodeApi.getNearby` call reads them all. If
+ * The fast path for pipelined `GET`s on an otherwise idle connection: one `NodeApi.tryMultiGet` call reads them all. If
  * it finds a result for every key, they are handled as one command with a combined reply. Otherwise they are split into
  * single `GET`s.
  */
@@ -51,11 +51,11 @@ export class GetBurst<Get extends Job> {
     this.#keys = keys
   }
 
-  begin(node: Pick<RedisNode, 'getNearby'>): void {
+  begin(node: Pick<RedisNode, 'tryMultiGet'>): void {
     const host = this.#host
     host.budget.hold(BURST_BYTES_MAX)
     const { requester } = this.#parent.store
-    node.getNearby(
+    node.tryMultiGet(
       { database: this.#database, keys: this.#keys, bytesMax: BURST_BYTES_MAX, timeoutMs: BURST_MS_MAX, requester },
       (values) => {
         host.budget.hold(-BURST_BYTES_MAX)
@@ -80,7 +80,7 @@ export class GetBurst<Get extends Job> {
    * lanes. That keeps the order within a bucket, because once the node omits a key, it omits all later keys of that
    * partition. Likewise, once a value exceeds the reply budget, its `GET` and all later ones fall back.
    */
-  #replyToEach(values: readonly NearbyValue[]): void {
+  #replyToEach(values: readonly MultiGetValue[]): void {
     let fits = true
     for (const [at, get] of this.divide().entries()) {
       const found = values[at]

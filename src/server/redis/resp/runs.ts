@@ -5,7 +5,7 @@
 import { viewOf } from '../../../base/index.js'
 import type { Protocol } from '../../../core/redis/index.js'
 import { KEY_BYTES_MAX } from '../../../ports/index.js'
-import type { NearbyValue } from '../../../ports/index.js'
+import type { MultiGetValue } from '../../../ports/index.js'
 
 const [LF, CR, DOLLAR, ZERO] = [0x0a, 0x0d, 0x24, 0x30]
 const NULL = { 2: Buffer.from('$-1\r\n'), 3: Buffer.from('_\r\n') }
@@ -116,7 +116,7 @@ export function scanSets(
  * The encoded size of the `GET` replies for these values. Infinity if a value is undefined, which means that the fast
  * read path could not read its key.
  */
-export function encodedSize(values: readonly NearbyValue[], protocol: Protocol): number {
+export function encodedSize(values: readonly MultiGetValue[], protocol: Protocol): number {
   let size = 0
   for (const found of values) {
     if (found === undefined) return Infinity
@@ -129,7 +129,7 @@ export function encodedSize(values: readonly NearbyValue[], protocol: Protocol):
  * Encodes the values as consecutive RESP replies in one buffer: a bulk string for each, or null for a missing key.
  * @param size what `encodedSize` has returned, which must be finite
  */
-export function encodeValues(values: readonly NearbyValue[], protocol: Protocol, size: number): Buffer {
+export function encodeValues(values: readonly MultiGetValue[], protocol: Protocol, size: number): Buffer {
   const bytes = Buffer.allocUnsafe(size)
   let at = 0
   for (const found of values) {
