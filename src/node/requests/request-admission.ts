@@ -1,3 +1,4 @@
+import { overloaded } from '../../base/index.js'
 import type { KvErrorDetail, PartitionId } from '../../base/index.js'
 import type { LoggedWrite } from '../../../protocols/kv/index.js'
 import { limitWithin, ResourceBudget, RESOURCES } from '../../ports/index.js'
@@ -96,6 +97,3 @@ export class RequestAdmission {
     return overloaded(`${this.#unrouted.count} requests wait for a master already`)
   }
 }
-
-/** The error for a request that the client may repeat after a second. */
-export const overloaded = (reason: string): KvErrorDetail => ({ code: 'overloaded', reason, retryAfterSeconds: 1 })
