@@ -108,22 +108,6 @@ export function ranks(start: number, stop: number, size: number): readonly [from
 }
 
 /**
- * Parses the arguments of `LMPOP` or `ZMPOP`, starting at `numkeys`.
- * @param ends the two keywords that select the end to pop from: `left` and `right`, or `min` and `max`
- */
-export function multiPop(
-  args: Args,
-  ends: readonly [first: string, last: string]
-): { readonly keys: Args; readonly isLast: boolean; readonly count: number } {
-  const keyCount = atLeast(1, args[0], 'ERR numkeys should be greater than 0')
-  const [end, option, amount, ...rest] = args.slice(1 + keyCount)
-  if (!ends.includes(word(end)) || (option !== undefined && word(option) !== 'count')) throw new CommandError(SYNTAX)
-  const count = option === undefined ? 1 : atLeast(1, amount, 'ERR count should be greater than 0')
-  if (rest.length > 0) throw new CommandError(SYNTAX)
-  return { keys: args.slice(1, 1 + keyCount), isLast: word(end) === ends[1], count }
-}
-
-/**
  * Builds the `length` elements of an array reply.
  * @throws {LimitError} before building any, if that many elements cannot fit into the size limit of a reply
  */

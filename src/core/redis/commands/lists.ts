@@ -4,11 +4,20 @@ import { CommandError, NO_SUCH_KEY, SYNTAX, wrongArity } from '../errors.js'
 import { NO_ARRAY, OK } from '../reply.js'
 import type { Reply } from '../reply.js'
 import type { Item, CountedBTree } from '../storage/counted-btree.js'
-import { atLeast, count, integer, buildList, multiPop, ranks, required, timeoutMs, word } from './arguments.js'
+import { atLeast, count, integer, buildList, ranks, required, timeoutMs, word } from './arguments.js'
 import { blockOrReply, readCommand, writeCommand } from './command.js'
 import type { Args, Command, Context } from './command.js'
+import { blockingPop, multiPopCommands } from './pops.js'
+import type { Poppable } from './pops.js'
 
-const ENDS = ['left', 'right'] as const
+const LISTS: Poppable = {
+  type: 'list',
+  ends: ['left', 'right'],
+  pop(key, isLast, wanted, context) {
+    const list = listAt(key, context)
+    return list && pop(list, isLast, wanted)
+  }
+}
 
 const listAt = (key: ByteString, { keys }: Context): CountedBTree | undefined => keys.open(key, 'list')?.elements
 const itemOf = (value: ByteString): Item => ({ key: '', value })
@@ -48,34 +57,6 @@ function definePop(name: string, isLast: boolean): Command {
     if (wanted === undefined) return list === undefined ? null : pop(list, isLast, 1)[0]!
     return list === undefined ? NO_ARRAY : pop(list, isLast, wanted)
   })
-}
-
-/** Pops elements from the first of the given lists that exists. */
-function popFirst(
-  { keys, isLast, count: wanted }: ReturnType<typeof multiPop>,
-  context: Context
-): readonly [ByteString, ByteString[]] | undefined {
-  for (const key of keys) {
-    const list = listAt(key, context)
-    if (list !== undefined) return [key, pop(list, isLast, wanted)]
-  }
-  return undefined
-}
-
-function blockingPop(name: string, isLast: boolean): Command {
-  return writeCommand(
-    `${name} key [key ...] timeout`,
-    -3,
-    `Removes and returns the ${isLast ? 'last' : 'first'} element of one of the lists, or waits for one`,
-    (_key, args, context) => {
-      timeoutMs(args.at(-1))
-      return popFirst({ keys: args.slice(0, -1), isLast, count: 1 }, context)?.flat() ?? blockOrReply(context, NO_ARRAY)
-    },
-    {
-      keys: [1, -2, 1],
-      blocking: (args) => ({ keys: args.slice(0, -1), type: 'list', timeoutMs: timeoutMs(args.at(-1)) })
-    }
-  )
 }
 
 /**
@@ -205,34 +186,14 @@ export const LIST_COMMANDS: readonly Command[] = [
   pushCommand('RPUSHX', true, false),
   definePop('LPOP', false),
   definePop('RPOP', true),
-  blockingPop('BLPOP', false),
-  blockingPop('BRPOP', true),
+  blockingPop('BLPOP', 'Removes and returns the first element of one of the lists', LISTS, false),
+  blockingPop('BRPOP', 'Removes and returns the last element of one of the lists', LISTS, true),
   ...moveCommands('RPOPLPUSH', 'source destination', 3, () => [true, false]),
   ...moveCommands('LMOVE', 'source destination LEFT|RIGHT LEFT|RIGHT', 5, (args) => [
     isRight(args[2]),
     isRight(args[3])
   ]),
-  writeCommand(
-    'LMPOP numkeys key [key ...] LEFT|RIGHT [COUNT count]',
-    -4,
-    'Removes and returns elements of the first list that has any',
-    (_key, args, context) => popFirst(multiPop(args, ENDS), context) ?? NO_ARRAY,
-    { keys: (args) => multiPop(args, ENDS).keys }
-  ),
-  writeCommand(
-    'BLMPOP timeout numkeys key [key ...] LEFT|RIGHT [COUNT count]',
-    -5,
-    'Removes and returns elements of the first list that has any, or waits for one',
-    (timeout, args, context) => {
-      const wanted = multiPop(args.slice(1), ENDS)
-      timeoutMs(timeout)
-      return popFirst(wanted, context) ?? blockOrReply(context, NO_ARRAY)
-    },
-    {
-      keys: (args) => multiPop(args.slice(1), ENDS).keys,
-      blocking: (args) => ({ keys: multiPop(args.slice(1), ENDS).keys, type: 'list', timeoutMs: timeoutMs(args[0]) })
-    }
-  ),
+  ...multiPopCommands('LMPOP', 'Removes and returns elements of the first list that has any', LISTS),
   readCommand('LLEN key', 2, 'Returns the length of a list', (key, _args, context) => listAt(key, context)?.size ?? 0),
   readCommand('LINDEX key index', 3, 'Returns the element at a position', (key, args, context) => {
     const list = listAt(key, context)

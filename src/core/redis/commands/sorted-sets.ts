@@ -1,19 +1,27 @@
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, SYNTAX } from '../errors.js'
-import { NO_ARRAY } from '../reply.js'
 import type { Reply } from '../reply.js'
 import { decodeScore } from '../types/sorted-set.js'
 import type { SortedSet } from '../types/sorted-set.js'
-import { count, parseDouble, buildList, multiPop, required, timeoutMs, word } from './arguments.js'
-import { blockOrReply, readCommand, writeCommand } from './command.js'
+import { count, parseDouble, buildList, required, word } from './arguments.js'
+import { readCommand, writeCommand } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { double, formatDouble } from './double.js'
 import { randomArguments, randomRanks, scan } from './members.js'
 import { SORTED_SET_ALGEBRA_COMMANDS } from './sorted-set-algebra.js'
 import { scoredAt, scoredReply, SORTED_SET_RANGE_COMMANDS, sortedSetAt } from './sorted-set-ranges.js'
 import type { Scored } from './sorted-set-ranges.js'
+import { blockingPop, multiPopCommands } from './pops.js'
+import type { Poppable } from './pops.js'
 
-const ENDS = ['min', 'max'] as const
+const SORTED_SETS: Poppable = {
+  type: 'zset',
+  ends: ['min', 'max'],
+  pop(key, isLast, wanted, context) {
+    const set = sortedSetAt(key, context)
+    return set.size > 0 ? pop(set, isLast, wanted).map(pairReply) : undefined
+  }
+}
 const ADD_OPTIONS = new Set(['nx', 'xx', 'gt', 'lt', 'ch', 'incr'])
 
 const scoreReply = (score: number | undefined): Reply => (score === undefined ? null : double(score))
@@ -69,21 +77,6 @@ function pop(set: SortedSet, isLast: boolean, wanted: number): Scored[] {
   return members
 }
 
-/**
- * Pops members from the first sorted set in `keys` that exists. Returns its key and the members, or undefined if none
- * exists.
- */
-function popFirst(
-  { keys, isLast, count: wanted }: ReturnType<typeof multiPop>,
-  context: Context
-): readonly [ByteString, Reply[][]] | undefined {
-  for (const key of keys) {
-    const set = sortedSetAt(key, context)
-    if (set.size > 0) return [key, pop(set, isLast, wanted).map(pairReply)]
-  }
-  return undefined
-}
-
 /** Declares a command that pops from one end, and its blocking variant. */
 function definePop(name: string, isLast: boolean): Command[] {
   const score = `the ${isLast ? 'highest' : 'lowest'} score`
@@ -94,19 +87,11 @@ function definePop(name: string, isLast: boolean): Command[] {
       const members = pop(sortedSetAt(key, context), isLast, wanted ?? 1)
       return wanted === undefined ? members.flatMap(pairReply) : scoredReply(members, true)
     }),
-    writeCommand(
-      `B${name} key [key ...] timeout`,
-      -3,
-      `Removes and returns the member with ${score} of one of the sorted sets, or waits for one`,
-      (_key, args, context) => {
-        timeoutMs(args.at(-1))
-        const found = popFirst({ keys: args.slice(0, -1), isLast, count: 1 }, context)
-        return found === undefined ? blockOrReply(context, NO_ARRAY) : [found[0], ...found[1].flat()]
-      },
-      {
-        keys: [1, -2, 1],
-        blocking: (args) => ({ keys: args.slice(0, -1), type: 'zset', timeoutMs: timeoutMs(args.at(-1)) })
-      }
+    blockingPop(
+      `B${name}`,
+      `Removes and returns the member with ${score} of one of the sorted sets`,
+      SORTED_SETS,
+      isLast
     )
   ]
 }
@@ -158,27 +143,7 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
   rankCommand('ZREVRANK', true),
   ...definePop('ZPOPMIN', false),
   ...definePop('ZPOPMAX', true),
-  writeCommand(
-    'ZMPOP numkeys key [key ...] MIN|MAX [COUNT count]',
-    -4,
-    'Removes and returns members of the first sorted set that has any',
-    (_key, args, context) => popFirst(multiPop(args, ENDS), context) ?? NO_ARRAY,
-    { keys: (args) => multiPop(args, ENDS).keys }
-  ),
-  writeCommand(
-    'BZMPOP timeout numkeys key [key ...] MIN|MAX [COUNT count]',
-    -5,
-    'Removes and returns members of the first sorted set that has any, or waits for one',
-    (timeout, args, context) => {
-      const wanted = multiPop(args.slice(1), ENDS)
-      timeoutMs(timeout)
-      return popFirst(wanted, context) ?? blockOrReply(context, NO_ARRAY)
-    },
-    {
-      keys: (args) => multiPop(args.slice(1), ENDS).keys,
-      blocking: (args) => ({ keys: multiPop(args.slice(1), ENDS).keys, type: 'zset', timeoutMs: timeoutMs(args[0]) })
-    }
-  ),
+  ...multiPopCommands('ZMPOP', 'Removes and returns members of the first sorted set that has any', SORTED_SETS),
   readCommand('ZRANDMEMBER key [count [WITHSCORES]]', -2, 'Returns members of a sorted set by chance', randomMembers),
   readCommand(
     'ZSCAN key cursor [MATCH pattern] [COUNT count]',
