@@ -2,6 +2,7 @@ import { DecodeError, type Revision } from '../../base/index.js'
 import { STRING_TAG, storedValue, VALUE_TYPES, type StoredValue } from '../../../protocols/kv/index.js'
 import { describeKey } from './key-parser.js'
 import { CHECKSUM_BYTES, extendChecksum, fillInChecksum, verifyChecksum } from './checksum.js'
+import { LARGE_VALUE_BYTES } from './record-codec.js'
 
 /**
  * The format byte is type tag(4 bits) ‖ layout(4 bits). A record with another layout or an unknown type was written by
@@ -58,10 +59,11 @@ export function valueRecordParts(key: Uint8Array, stored: StoredValue): Uint8Arr
   ])
 }
 
-/** Splits an encoded record into header and value, if the value has at least `bytesMin` bytes. @throws {DecodeError} */
-export function splitValueRecord(key: Uint8Array, record: Uint8Array, bytesMin: number): Uint8Array[] {
+/** Splits an encoded record into header and value, if the value is large. @throws {DecodeError} */
+export function splitValueRecord(key: Uint8Array, record: Uint8Array): Uint8Array[] {
+  if (isHole(record)) return [record]
   const { value } = decodeValueHeader(key, record)
-  return value.length < bytesMin ? [record] : [record.subarray(0, record.length - value.length), value]
+  return value.length < LARGE_VALUE_BYTES ? [record] : [record.subarray(0, record.length - value.length), value]
 }
 
 /**

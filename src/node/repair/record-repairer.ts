@@ -588,7 +588,7 @@ export class RecordRepairer implements RecordRepairs {
     const isLost = (job.attempt?.undecided.size ?? 0) === 0
     job.stage = 'writing'
     job.ahead.clear()
-    commit.putParts(storageKey, isHole(record) ? [record] : splitValueRecord(storageKey, record, LARGE_VALUE_BYTES))
+    commit.putParts(storageKey, splitValueRecord(storageKey, record))
     commit.afterUrgentFlush(() => {
       const copy = readCopy(this.#node, job)
       if (copy.kind === 'damaged' && copy.remains.id === id && copy.remains.hole === undefined)

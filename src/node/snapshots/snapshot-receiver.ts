@@ -437,10 +437,7 @@ export class SnapshotReceiver {
       // once the state is complete.
       if (isDataKey(key)) {
         const record = isHole(value) ? this.#fillHole(install, key, value) : value
-        commit.putParts(
-          doubleBuffer.keyOf(key, install.draft !== undefined),
-          isHole(record) ? [record] : splitValueRecord(key, record, LARGE_VALUE_BYTES)
-        )
+        commit.putParts(doubleBuffer.keyOf(key, install.draft !== undefined), splitValueRecord(key, record))
       } else if (install.replica?.partition === SYSTEM_PARTITION) commit.put(key, value)
       bytes += key.length + value.length
     }
