@@ -1,14 +1,5 @@
 import { addressesToTell, compareLineage, newestMark } from '../../base/index.js'
-import type {
-  BatchNumber,
-  ClusterId,
-  Epoch,
-  Generation,
-  Lineage,
-  LineageMark,
-  NodeName,
-  PeerId
-} from '../../base/index.js'
+import type { BatchNumber, LineageMark, NodeName, PeerId } from '../../base/index.js'
 import type { KnownPeerRecord } from '../../core/disk-format/index.js'
 import type { RejectionCode } from '../../../protocols/cluster/index.js'
 import type { ClockReading } from '../../../protocols/membership/index.js'
@@ -51,6 +42,12 @@ const ADMITTED_WITHIN_MS = 3000
 /** At most this many members without replicas are connected at once: half of the transport's connections. */
 const WITHOUT_REPLICAS_MAX = 512
 
+/** The rejection of a disk that lacks the newest known mark, by the result of `compareLineage`. */
+const OTHER_DISK = {
+  behind: ['disk_rolled_back', 'later processes of your node have connected here, and your disk has no record of them'],
+  forked: ['identity_in_use', 'the last process with your identity that connected here had another disk']
+} as const
+
 /** The highest cluster version that the sender of a handshake knows. */
 export const clusterVersionKnownBy = ({ knownClusterVersion = 1 }: Hello): number => knownClusterVersion
 
@@ -61,35 +58,14 @@ export const clusterVersionAllowedBy = (hello: Hello): number =>
 /** Whether a peer may talk to this node. `wait`: not yet, but this node's map may be too old to tell. */
 export type AuthorizationResult = 'accept' | 'wait' | { readonly code: RejectionCode; readonly reason: string }
 
-/** A node's description of itself in its handshake. */
-export interface SelfIntroduction extends Pick<Hello, 'zone' | 'preferredZone' | 'clusterVersionMax'> {
-  /**
-   * The node's cluster version, or 1 if it has no cluster. Every release rejects a handshake whose `version` it does
-   * not know.
-   */
-  readonly version: number
-  /** The highest cluster version that the node knows; absent if that is 1. */
-  readonly knownClusterVersion?: number
-  /** If set, requests the peer's clock reading (`ClusterTime`). */
-  readonly requestedMs?: number
-  /** Present while the node waits to bootstrap a cluster of this many nodes. */
-  readonly expected?: number
-  readonly clusterName: string
-  /** The id of the node's cluster. Undefined if the node does not belong to a cluster yet. */
-  readonly clusterId: ClusterId | undefined
-  readonly generation: Generation
-  readonly epoch: Epoch
-  /**
-   * The number of the newest durable disk batch that the node is allowed to announce to its peers
-   * (`DiskIdentity.announcedBatch`).
-   */
-  readonly durableBatch: BatchNumber
-  /**
-   * Random numbers that the node adds to its disk at startup, so that peers can tell the disk from copies of it.
-   * Numbers that are not durable yet are left out.
-   */
-  readonly lineage: Lineage
-}
+/** Makes this node ignore the peer's messages until its next handshake. */
+const forgetHandshake = (link: Link) => Object.assign(link, { hello: undefined, accepted: false, hasWelcomed: false })
+
+/** The part of a node's handshake that describes its cluster and its disk. */
+export type SelfIntroduction = Omit<Hello, 'kind' | 'name' | 'multiaddrs' | 'http' | 'heardBatch'>
+
+/** What this node stores about a peer's disk. */
+type KnownDisk = Pick<KnownPeerRecord, 'heardBatch' | 'mark' | 'rolledBack'>
 
 /**
  * The properties of the cluster that `HandshakeManager` reads, and the methods that it calls when handshakes arrive.
@@ -172,7 +148,7 @@ export class HandshakeManager {
   constructor(
     parts: HandshakeParts,
     options: Pick<NodeOptions, 'name' | 'http' | 'invite' | 'hasNoReplicas'>,
-    known: ReadonlyMap<PeerId, Pick<KnownPeerRecord, 'heardBatch' | 'mark' | 'rolledBack'>>
+    known: ReadonlyMap<PeerId, KnownDisk>
   ) {
     this.#parts = parts
     this.#options = options
@@ -181,6 +157,10 @@ export class HandshakeManager {
       if (mark !== undefined) this.#marks.set(peer, mark)
       if (rolledBack !== undefined) this.#rolledBack.set(peer, rolledBack)
     }
+  }
+
+  get #clusterId(): Hello['clusterId'] {
+    return this.#parts.cluster.introduction.clusterId
   }
 
   get nextDeadlineMs(): number {
@@ -260,17 +240,8 @@ export class HandshakeManager {
     return [...this.#links].some(([peer, { hasWelcomed }]) => hasWelcomed && this.isAuthoritative(peer))
   }
 
-  /** The newest known mark of a member's disk, or undefined if none is known. */
-  markOf(peer: PeerId): LineageMark | undefined {
-    return this.#marks.get(peer)
-  }
-
-  /**
-   * If the peer's disk was found to be rolled back to an older state, returns the newest of the random numbers that
-   * identify that disk (`LineageMark`). Otherwise undefined.
-   */
-  rolledBackOf(peer: PeerId): LineageMark | undefined {
-    return this.#rolledBack.get(peer)
+  diskOf(peer: PeerId): KnownDisk {
+    return { heardBatch: this.heardBatch(peer), mark: this.#marks.get(peer), rolledBack: this.#rolledBack.get(peer) }
   }
 
   /**
@@ -394,7 +365,7 @@ export class HandshakeManager {
       link.isShutOut = true
     }
     if (link.isShutOut || link.hello !== undefined) this.#hangUpSoon(link, nowMs)
-    Object.assign(link, { hello: undefined, accepted: false, hasWelcomed: false })
+    forgetHandshake(link)
     return false
   }
 
@@ -405,13 +376,14 @@ export class HandshakeManager {
   onMapChanged(nowMs: number): void {
     for (const [peer, { accepted, hello, sinceMs }] of this.#links) {
       if (!accepted || hello === undefined) continue
-      this.#parts.effects.emit({
-        kind: 'trust',
-        peer,
-        isMember: this.#parts.cluster.isMember(peer) || hello.hasNoReplicas === true
-      })
+      this.#trust(peer, hello)
       this.#remember(peer, hello, nowMs - sinceMs >= UNCONTRADICTED_MS)
     }
+  }
+
+  #trust(peer: PeerId, hello: Hello): void {
+    const { cluster, effects } = this.#parts
+    effects.emit({ kind: 'trust', peer, isMember: cluster.isMember(peer) || hello.hasNoReplicas === true })
   }
 
   hello(from: PeerId, hello: Hello, nowMs: number): void {
@@ -427,15 +399,7 @@ export class HandshakeManager {
       )
       return
     }
-    if (clusterVersionKnownBy(hello) < version) {
-      this.#parts.cluster.onPeerRejected(
-        from,
-        'version',
-        this.#tellOlder(from, link, hello, version, nowMs),
-        hello.name
-      )
-      return
-    }
+    if (clusterVersionKnownBy(hello) < version) return this.#rejectOlder(from, link, hello, version, nowMs)
     if (!this.#mayEnter(from, link, hello, nowMs)) return
     if (
       hello.hasNoReplicas === true &&
@@ -474,14 +438,10 @@ export class HandshakeManager {
     if (link.hello !== undefined && nowMs - link.sentMs >= REPEAT_MS / 2) this.#introduce(from, link, nowMs)
     // A repeated handshake normally restarts the time limit after which an unaccepted peer is disconnected. Not so for
     // a member of another cluster, which could otherwise stay connected for ever.
-    const isStillForeign =
-      !link.accepted &&
-      link.hello?.clusterId !== undefined &&
-      hello.clusterId !== this.#parts.cluster.introduction.clusterId
+    const isStillForeign = !link.accepted && link.hello?.clusterId !== undefined && hello.clusterId !== this.#clusterId
     if (!isStillForeign) link.sinceMs = nowMs
     link.hello = hello
-    if (this.#parts.cluster.introduction.clusterId === undefined)
-      this.#parts.effects.emit({ kind: 'trust', peer: from, isMember: false }) // the peer may send the map that this node needs to join
+    if (this.#clusterId === undefined) this.#parts.effects.emit({ kind: 'trust', peer: from, isMember: false }) // the peer may send the map that this node needs to join
     this.#parts.cluster.onPeerIntroduced(from, hello)
     this.#acceptIfSameCluster(from, link)
   }
@@ -491,11 +451,7 @@ export class HandshakeManager {
    * anyone who reaches the port could say "your disk was rolled back", and so stop a healthy node.
    */
   #isAuthoritative(peer: PeerId, { clusterId }: Hello): boolean {
-    return (
-      clusterId !== undefined &&
-      clusterId === this.#parts.cluster.introduction.clusterId &&
-      this.#parts.cluster.isMember(peer)
-    )
+    return clusterId !== undefined && clusterId === this.#clusterId && this.#parts.cluster.isMember(peer)
   }
 
   /**
@@ -555,21 +511,10 @@ export class HandshakeManager {
   #rejectIfOtherDisk(peer: PeerId, hello: Hello): boolean {
     const mark = this.#marks.get(peer)
     const descent = mark === undefined || hello.lineage === undefined ? 'unknown' : compareLineage(hello.lineage, mark)
-    if (descent === 'behind')
-      this.#rejectDisk(
-        peer,
-        hello,
-        'disk_rolled_back',
-        'later processes of your node have connected here, and your disk has no record of them'
-      )
-    if (descent === 'forked')
-      this.#rejectDisk(
-        peer,
-        hello,
-        'identity_in_use',
-        'the last process with your identity that connected here had another disk'
-      )
-    return descent === 'behind' || descent === 'forked'
+    if (descent !== 'behind' && descent !== 'forked') return false
+    const [code, reason] = OTHER_DISK[descent]
+    this.#rejectDisk(peer, hello, code, reason)
+    return true
   }
 
   /**
@@ -583,13 +528,8 @@ export class HandshakeManager {
     if (lineage === undefined) return
     const mark = newestMark(lineage)
     const known = this.#marks.get(peer)
-    if (
-      mark === undefined ||
-      !cluster.isMember(peer) ||
-      !cluster.isMember(transport.self) ||
-      known?.position === mark.position
-    )
-      return
+    if (mark === undefined || known?.position === mark.position) return
+    if (!cluster.isMember(peer) || !cluster.isMember(transport.self)) return
     if (known === undefined || isSure || compareLineage(lineage, known) === 'descends') this.#mark(peer, mark)
   }
 
@@ -617,12 +557,9 @@ export class HandshakeManager {
   learnMark(peer: PeerId, mark: LineageMark, nowMs: number): void {
     const { cluster, transport } = this.#parts
     const link = this.#links.get(peer)
-    const earlier = cluster.isMember(transport.self) ? this.#knownBeforeOf(peer, nowMs) : undefined
-    if (
-      !cluster.isMember(peer) ||
-      (cluster.isMember(transport.self) && link?.accepted === true && earlier === undefined)
-    )
-      return
+    const isMember = cluster.isMember(transport.self)
+    const earlier = isMember ? this.#knownBeforeOf(peer, nowMs) : undefined
+    if (!cluster.isMember(peer) || (isMember && link?.accepted === true && earlier === undefined)) return
     const newest = this.#marks.get(peer)
     const known = earlier === undefined ? newest : earlier.mark
     if ((known?.position ?? 0) >= mark.position || (newest?.position === mark.position && newest.mark === mark.mark))
@@ -634,7 +571,7 @@ export class HandshakeManager {
     }
     this.#mark(peer, mark)
     if (link?.hello === undefined || !this.#rejectIfOtherDisk(peer, link.hello)) return
-    Object.assign(link, { hello: undefined, accepted: false, hasWelcomed: false })
+    forgetHandshake(link)
     this.#hangUpSoon(link, nowMs)
   }
 
@@ -647,7 +584,7 @@ export class HandshakeManager {
     link.accepted = accepted
     if (!accepted) return
     const isMember = this.#parts.cluster.isMember(peer)
-    this.#parts.effects.emit({ kind: 'trust', peer, isMember: isMember || hello.hasNoReplicas === true })
+    this.#trust(peer, hello)
     this.#remember(peer, hello)
     // Reply with a `welcome` message even if this handshake is a repeat, because the first `welcome` may have been
     // lost.
@@ -694,13 +631,8 @@ export class HandshakeManager {
    */
   reject(peer: PeerId, code: RejectionCode, reason: string, mark?: number): void {
     this.#parts.cluster.onPeerRejected(peer, code, reason)
-    this.#parts.outbox.cluster(peer, {
-      kind: 'reject',
-      code,
-      reason,
-      clusterId: this.#parts.cluster.introduction.clusterId,
-      ...(mark === undefined ? {} : { mark })
-    })
+    const rejection = { kind: 'reject', code, reason, clusterId: this.#clusterId } as const
+    this.#parts.outbox.cluster(peer, mark === undefined ? rejection : { ...rejection, mark })
   }
 
   /**
@@ -711,12 +643,7 @@ export class HandshakeManager {
     for (const [peer, link] of this.#links) {
       const { hello } = link
       if (hello === undefined || clusterVersionKnownBy(hello) >= clusterVersion || (only ?? peer) !== peer) continue
-      this.#parts.cluster.onPeerRejected(
-        peer,
-        'version',
-        this.#tellOlder(peer, link, hello, clusterVersion, nowMs),
-        hello.name
-      )
+      this.#rejectOlder(peer, link, hello, clusterVersion, nowMs)
     }
   }
 
@@ -724,16 +651,15 @@ export class HandshakeManager {
    * Rejects a peer whose release is too old. Such a peer reads a rejection only after a handshake that it understands,
    * so one is sent first. That handshake names no cluster: otherwise the peer would accept this node, and apply the log
    * entries that it is sent, skipping those that it cannot decode.
-   * @returns the reason that the peer was given
    */
-  #tellOlder(peer: PeerId, link: Link, hello: Hello, clusterVersion: number, nowMs: number): string {
-    const { outbox } = this.#parts
+  #rejectOlder(peer: PeerId, link: Link, hello: Hello, clusterVersion: number, nowMs: number): void {
+    const { cluster, outbox } = this.#parts
     const reason = `the cluster version is ${clusterVersion}, and ${hello.name} runs an older release that knows only ${clusterVersionKnownBy(hello)}: upgrade ${hello.name} (docs/how-to/upgrade.md)`
     outbox.cluster(peer, { ...this.introduction(peer), version: 1, clusterId: undefined })
     outbox.cluster(peer, { kind: 'reject', code: 'version', reason, clusterId: undefined })
-    Object.assign(link, { hello: undefined, accepted: false, hasWelcomed: false })
+    forgetHandshake(link)
     this.#hangUpSoon(link, nowMs)
-    return reason
+    cluster.onPeerRejected(peer, 'version', reason, hello.name)
   }
 
   #rejectDisk(peer: PeerId, { lineage }: Hello, code: RejectionCode, reason: string): void {

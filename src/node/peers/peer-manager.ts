@@ -554,19 +554,10 @@ export class PeerManager implements PeerHealth {
   }
 
   #store(record: MemberRecord): void {
-    const { commit } = this.#node
-    const { handshakes } = this.#node.cluster
+    const { commit, cluster } = this.#node
     const { peer, health } = record
-    commit.put(
-      peerKey(peer),
-      encodeKnownPeer(peer, {
-        ...record,
-        left: health === 'left',
-        heardBatch: handshakes.heardBatch(peer),
-        mark: handshakes.markOf(peer),
-        rolledBack: handshakes.rolledBackOf(peer)
-      })
-    )
+    const known = { ...record, left: health === 'left', ...cluster.handshakes.diskOf(peer) }
+    commit.put(peerKey(peer), encodeKnownPeer(peer, known))
   }
 
   /**

@@ -131,7 +131,7 @@ suite('handshakes', ({ test }) => {
     handshakes.learnMark(node3, { position: 1, mark: 1 }, 110)
     expect.is(handshakes.heardBatch(node3), 9, 'a member that rejects it as well adds nothing new')
     expect.is(meet([1, 99, 98], 50, 200), false)
-    expect.equal(handshakes.rolledBackOf(node3), { position: 3, mark: 98 })
+    expect.equal(handshakes.diskOf(node3).rolledBack, { position: 3, mark: 98 })
     expect.is(meet([1, 2], 10, 300), true)
     expect.is(meet([1, 99, 98, 97], 99, 400), false)
   })
