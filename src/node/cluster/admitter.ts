@@ -24,11 +24,8 @@ export interface AdmissionHandler {
   forwardAdmission(joining: JoinRequest): void
 }
 
-/** The parts of the node that are needed to admit a peer. */
-export interface AdmitterParts {
-  readonly cluster: ClusterView
-  readonly admissions: AdmissionHandler
-  readonly system: SystemPartition
+/** The parts of `Cluster` that are needed to admit a peer. */
+interface AdmittingCluster extends ClusterView {
   readonly handshakes: HandshakeManager
   readonly exchange: MapExchange
   readonly clusterVersions: ClusterVersionTracker
@@ -40,11 +37,14 @@ export interface AdmitterParts {
  * peer has waited too long.
  */
 export function admit(
-  { cluster, admissions, system, handshakes, exchange, clusterVersions, entry }: AdmitterParts,
+  cluster: AdmittingCluster,
+  admissions: AdmissionHandler,
+  system: SystemPartition,
   peer: PeerId,
   name: NodeName,
   nowMs: number
 ): void {
+  const { handshakes, exchange, clusterVersions, entry } = cluster
   const map = system.coordinatorMap
   const hello = handshakes.helloOf(peer)
   const isMember = cluster.memberOf(peer) !== undefined

@@ -29,37 +29,20 @@ export function createBootstrapSetup(options: NodeOptions): BootstrapSetup {
   const { origin, name, peer, clusterName, freshClusterId, knownClusterVersion = CLUSTER_VERSION_KNOWN } = options
   const clusterVersion = Math.min(knownClusterVersion, options.clusterVersionMax ?? Infinity)
   const own = { ownName: name, ownPeer: peer, ownZones: zonesOf(options), clusterName, freshClusterId, clusterVersion }
+  const defaults = { ...own, names: [name], configuration: '', replicaSets: undefined }
   switch (origin.kind) {
     case 'lone':
-      return {
-        ...own,
-        role: 'lone',
-        names: [name],
-        configuration: '',
-        ...initialPartitions(origin, 1),
-        replicaSets: undefined,
-        replicaCount: origin.replicas
-      }
+      return { ...defaults, role: 'lone', ...initialPartitions(origin, 1), replicaCount: origin.replicas }
     case 'joiner':
-      return {
-        ...own,
-        role: 'joiner',
-        names: [],
-        configuration: '',
-        partitionCount: 1,
-        replicaSets: undefined,
-        replicaCount: 0
-      }
+      return { ...defaults, role: 'joiner', names: [], partitionCount: 1, replicaCount: 0 }
     case 'expecting': {
       const { count, partitions, replicas } = origin
       const initial = initialPartitions(origin, count)
       return {
-        ...own,
+        ...defaults,
         role: 'expecting',
-        names: [name],
         configuration: `--expect ${count}, ${partitions} partitions, ${replicas} replicas and the cluster name ${clusterName}`,
         ...initial,
-        replicaSets: undefined,
         replicaCount: replicas,
         expected: {
           count,
@@ -88,15 +71,8 @@ export function createBootstrapSetup(options: NodeOptions): BootstrapSetup {
                 slaves: slaves.map(positionOf)
               }))
             )
-      return {
-        ...own,
-        role,
-        names,
-        configuration: origin.configuration,
-        ...initial,
-        replicaSets,
-        replicaCount: origin.replicas
-      }
+      const { configuration, replicas: replicaCount } = origin
+      return { ...own, role, names, configuration, ...initial, replicaSets, replicaCount }
     }
   }
 }

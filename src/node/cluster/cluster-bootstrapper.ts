@@ -2,7 +2,7 @@ import type { BatchNumber, PeerId } from '../../base/index.js'
 import { describeBootstrap, ownStatus, startBootstrap, stepBootstrap } from '../../core/cluster-map/index.js'
 import type { BootstrapEffect, BootstrapInput, BootstrapSetup, BootstrapState } from '../../core/cluster-map/index.js'
 import { encodeBootstrapRecord, bootstrapKey } from '../../core/disk-format/index.js'
-import type { ClusterMap, BootstrapStatus, RejectionCode } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, RejectionCode } from '../../../protocols/cluster/index.js'
 import type { HandshakeManager } from '../connections/handshake-manager.js'
 import type { Hello } from '../connections/link.js'
 import type { NodeContext } from '../context/node-context.js'
@@ -84,22 +84,23 @@ export class ClusterBootstrapper {
     return isWaiting ? this.#setup.expected?.count : undefined
   }
 
-  get #isGathering(): boolean {
-    return this.#state.phase.kind === 'gathering'
+  /** The other nodes that wait to bootstrap a cluster. Undefined unless this node is gathering them. */
+  get gathering(): BootstrapPeers | undefined {
+    return this.#state.phase.kind === 'gathering' ? this.#bootstrapPeers : undefined
   }
 
   begin(nowMs: number): void {
     this.#execute(this.#firstEffects)
     this.#firstEffects = []
-    if (this.#state.phase.kind === 'proposing' || this.#isGathering) this.#wakeAtMs = nowMs
+    if (this.#state.phase.kind === 'proposing' || this.gathering !== undefined) this.#wakeAtMs = nowMs
   }
 
   tick(nowMs: number): void {
-    if (this.#isGathering) for (const input of this.#bootstrapPeers.take(nowMs)) this.step(input, nowMs)
+    for (const input of this.gathering?.take(nowMs) ?? []) this.step(input, nowMs)
     if (nowMs < this.#wakeAtMs) return
     this.#wakeAtMs = Infinity
     this.step({ kind: 'tick' }, nowMs)
-    if (!this.#isGathering) return
+    if (this.gathering === undefined) return
     this.#wakeAtMs = nowMs + STATUS_EVERY_MS
     this.#announce(this.#bootstrapPeers.peers)
     const { waiting } = this
@@ -107,21 +108,8 @@ export class ClusterBootstrapper {
     this.#logged = waiting
   }
 
-  /** Called when a peer's handshake has arrived, before it is accepted or rejected. */
-  onHello(hello: Hello, nowMs: number): void {
-    if (this.#isGathering) this.#bootstrapPeers.noteMember(hello, nowMs)
-  }
-
   onHandshake(peer: PeerId, hello: Hello, nowMs: number): void {
-    if (this.#isGathering && this.#bootstrapPeers.onHandshake(peer, hello, nowMs)) this.#announce([peer])
-  }
-
-  onStatus(peer: PeerId, hello: Hello, status: BootstrapStatus, nowMs: number): void {
-    if (this.#isGathering) this.#bootstrapPeers.recordStatus(peer, hello, status, nowMs)
-  }
-
-  onDisconnected(peer: PeerId): void {
-    if (this.#isGathering) this.#bootstrapPeers.forget(peer)
+    if (this.gathering?.onHandshake(peer, hello, nowMs) === true) this.#announce([peer])
   }
 
   #announce(peers: readonly PeerId[]): void {

@@ -1,6 +1,7 @@
 import type { MemberId } from '../../base/index.js'
 import { clusterVersionOf } from '../../core/cluster-map/index.js'
 import { encodeClusterVersion, clusterVersionKey } from '../../core/disk-format/index.js'
+import { CLUSTER_VERSION_KNOWN } from '../../../protocols/kv/index.js'
 import type { ClusterVersionHolder, ClusterVersionReport } from '../../ports/index.js'
 import { clusterVersionAllowedBy, clusterVersionKnownBy } from '../connections/handshake-manager.js'
 import type { HandshakeManager } from '../connections/handshake-manager.js'
@@ -16,32 +17,21 @@ const NAMES_MAX = 8
 export class ClusterVersionTracker {
   /** The highest cluster version that this release knows. */
   readonly known: number
-  readonly #max: number
   readonly #node: NodeContext
   readonly #handshakes: HandshakeManager
   #required: number
   #promised: number
 
-  /**
-   * @param clusterVersions `known` is the highest cluster version that this release supports. `max` is the setting
-   * `cluster.version_max`. `stored` is the cluster version that the disk required when the process started
-   */
-  constructor(
-    node: NodeContext,
-    handshakes: HandshakeManager,
-    clusterVersions: { readonly known: number; readonly max: number | undefined; readonly stored: number }
-  ) {
+  constructor(node: NodeContext, handshakes: HandshakeManager) {
     this.#node = node
     this.#handshakes = handshakes
-    this.known = clusterVersions.known
-    this.#max = clusterVersions.max ?? Infinity
-    this.#required = clusterVersions.stored
-    this.#promised = clusterVersions.stored
+    this.known = node.options.knownClusterVersion ?? CLUSTER_VERSION_KNOWN
+    this.#required = this.#promised = node.boot.clusterVersion
   }
 
   /** The highest cluster version to which this node lets its cluster rise. It still follows a cluster that is higher. */
   get allowed(): number {
-    return Math.min(this.known, this.#max)
+    return Math.min(this.known, this.#node.options.clusterVersionMax ?? Infinity)
   }
 
   /**
@@ -96,22 +86,15 @@ export class ClusterVersionTracker {
   get report(): ClusterVersionReport {
     const current = clusterVersionOf(this.#node.cluster.map)
     const isLow = current < this.known && this.#node.cluster.map !== undefined
-    return {
-      current,
-      known: this.known,
-      heldBackBy: isLow ? this.#holders(current + 1) : [],
-      advice: isLow ? this.#explainLowVersion() : undefined
-    }
+    const heldBackBy = isLow ? this.#holders(current + 1) : []
+    return { current, known: this.known, heldBackBy, advice: isLow ? this.#explainLowVersion(heldBackBy) : undefined }
   }
 
   /**
    * Text for operators and clients: which members prevent the upgrade to the next cluster version, and what to do about
    * them.
    */
-  #explainLowVersion(): string {
-    const { map } = this.#node.cluster
-    if (map === undefined) return 'this node does not belong to a cluster yet'
-    const holders = this.#holders(clusterVersionOf(map) + 1)
+  #explainLowVersion(holders: readonly ClusterVersionHolder[]): string {
     const say = (reason: ClusterVersionHolder['reason'], one: string, many: string): string[] => {
       const names = holders.flatMap((holder) => (holder.reason === reason ? holder.name : []))
       const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ''
@@ -151,11 +134,8 @@ export class ClusterVersionTracker {
    * most are in a large cluster, are listed only if no other member prevents it.
    */
   #holders(clusterVersion: number): ClusterVersionHolder[] {
-    const {
-      cluster: { map },
-      events
-    } = this.#node
-    const holders = (map?.members ?? []).flatMap(({ id, name, peer }): ClusterVersionHolder[] => {
+    const { cluster, events } = this.#node
+    const holders = (cluster.map?.members ?? []).flatMap(({ id, name, peer }): ClusterVersionHolder[] => {
       // A member that is configured but has never joined does not block the upgrade: it holds no data, and its node's
       // version is checked when it joins.
       if (peer === undefined) return []

@@ -10,11 +10,9 @@ import {
   zonesOf
 } from '../../core/cluster-map/index.js'
 import type { BootstrapSetup } from '../../core/cluster-map/index.js'
-import { mapKey, withChecksum } from '../../core/disk-format/index.js'
 import { promiseMsOf } from '../../core/replication/index.js'
-import { encodeClusterFrame, encodeClusterMap, validateClusterMap } from '../../../protocols/cluster/index.js'
+import { encodeClusterFrame, validateClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, ClusterMessage, MapCommand, RejectionCode } from '../../../protocols/cluster/index.js'
-import { CLUSTER_VERSION_KNOWN } from '../../../protocols/kv/index.js'
 import type { NodeOptions } from '../../ports/index.js'
 import type { HandshakeOwner, SelfIntroduction } from '../connections/handshake-manager.js'
 import type { Hello } from '../connections/link.js'
@@ -124,11 +122,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     this.identity = new DiskIdentity(node, this.contacts, this.record, this.notices, () =>
       this.handshakes.repeatAll(this.#nowMs)
     )
-    this.clusterVersions = new ClusterVersionTracker(node, this.handshakes, {
-      known: options.knownClusterVersion ?? CLUSTER_VERSION_KNOWN,
-      max: options.clusterVersionMax,
-      stored: boot.clusterVersion
-    })
+    this.clusterVersions = new ClusterVersionTracker(node, this.handshakes)
     this.exchange = new MapExchange(this.mapStore, outbox, this.handshakes)
     this.bootstrapper = new ClusterBootstrapper(node, this, this.exchange, this.handshakes, this.#setup)
   }
@@ -160,12 +154,10 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     return this.#trust.hasDoubted(this.#nowMs)
   }
 
-  /** The map's epoch, or 0 if there is no map. */
   get epoch(): Epoch {
     return this.map?.epoch ?? toEpoch(0)
   }
 
-  /** This node's member id in the cluster map; undefined until it is admitted. */
   get selfMember(): MemberId | undefined {
     return this.memberOf(this.#options.peer)
   }
@@ -227,20 +219,16 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
    */
   onDuplicateConnected(peer: PeerId, remote: Multiaddr, reject: (frame: Uint8Array) => void, nowMs: number): void {
     this.#nowMs = nowMs
+    const hello = this.handshakes.introduction(peer)
     if (!this.isAccepted(peer) && this.#clusterId !== undefined) {
       // Two processes have this peer id, and neither is accepted yet. Close both connections; both may try again.
-      reject(encodeClusterFrame([this.handshakes.introduction(peer)]))
+      reject(encodeClusterFrame([hello]))
       this.#node.effects.emit({ kind: 'hang-up', peer })
       return
     }
     const reason = `a process with your identity is connected here and alive; yours is the second one, at ${remote}`
     this.notices.onMemberDuplicated(peer, this.handshakes.helloOf(peer)?.name, remote)
-    reject(
-      encodeClusterFrame([
-        this.handshakes.introduction(peer),
-        { kind: 'reject', code: 'identity_in_use', reason, clusterId: this.#clusterId }
-      ])
-    )
+    reject(encodeClusterFrame([hello, { kind: 'reject', code: 'identity_in_use', reason, clusterId: this.#clusterId }]))
     this.#node.outbox.cluster(peer, { kind: 'duplicate-identity', multiaddr: remote })
   }
 
@@ -251,7 +239,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
 
   onDisconnected(peer: PeerId): void {
     this.handshakes.onDisconnected(peer)
-    this.bootstrapper.onDisconnected(peer)
+    this.bootstrapper.gathering?.forget(peer)
     this.exchange.onDisconnected(peer)
     this.#time.onDisconnected(peer)
     this.entry.onDisconnected(peer)
@@ -314,7 +302,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
   step(from: PeerId, message: ClusterMessage, nowMs: number): void {
     this.#nowMs = nowMs
     if (message.kind === 'hello') {
-      this.bootstrapper.onHello(message, nowMs)
+      this.bootstrapper.gathering?.noteMember(message, nowMs)
       this.handshakes.hello(from, message, nowMs)
       return
     }
@@ -329,15 +317,8 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
         if (message.mark !== undefined && message.mark !== newestMark(this.identity.lineage)?.mark) return
         this.#onRejected(from, hello, message.code, message.reason)
         this.bootstrapper.step(
-          {
-            kind: 'rejection',
-            peer: from,
-            name,
-            code: message.code,
-            clusterId: message.clusterId,
-            isBootstrapped: clusterId === message.clusterId
-          },
-          this.#nowMs
+          { ...message, kind: 'rejection', peer: from, name, isBootstrapped: clusterId === message.clusterId },
+          nowMs
         )
         return
       case 'welcome':
@@ -353,27 +334,14 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
         if (this.handshakes.isAuthoritative(from)) this.identity.onCloneDetected(name, message.multiaddr, nowMs)
         return
       case 'bootstrap-propose':
-        this.bootstrapper.step(
-          {
-            kind: 'proposal',
-            peer: from,
-            name,
-            clusterId: message.clusterId,
-            configuration: message.configuration,
-            supersedes: message.supersedes
-          },
-          this.#nowMs
-        )
+        this.bootstrapper.step({ ...message, kind: 'proposal', peer: from, name }, nowMs)
         return
       case 'bootstrap-accept':
         this.bootstrapper.limitClusterVersion(clusterVersionAllowedBy(hello))
-        this.bootstrapper.step(
-          { kind: 'acceptance', peer: from, name, clusterId: message.clusterId, zones: zonesOf(hello) },
-          this.#nowMs
-        )
+        this.bootstrapper.step({ ...message, kind: 'acceptance', peer: from, name, zones: zonesOf(hello) }, nowMs)
         return
       case 'bootstrap-status':
-        this.bootstrapper.onStatus(from, hello, message, nowMs)
+        this.bootstrapper.gathering?.recordStatus(from, hello, message, nowMs)
         return
       case 'map-request':
         // A peer that is already accepted as a node of this cluster gets only the changes since its version (epoch) of
@@ -399,21 +367,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
         }
         return
       case 'admit-request':
-        if (isAccepted)
-          admit(
-            {
-              cluster: this,
-              admissions: this.#admissions,
-              system: this.#replicas.system,
-              handshakes: this.handshakes,
-              exchange: this.exchange,
-              clusterVersions: this.clusterVersions,
-              entry: this.entry
-            },
-            from,
-            message.name,
-            nowMs
-          )
+        if (isAccepted) admit(this, this.#admissions, this.#replicas.system, from, message.name, nowMs)
         return
       default:
         if (isAccepted) this.#node.events.onCall(from, message)
@@ -425,21 +379,13 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     // and its cluster may no longer exist.
     if (hello.hasNoReplicas === true && this.#clusterId === undefined) return
     this.bootstrapper.onHandshake(from, hello, this.#nowMs)
-    this.bootstrapper.step(
-      {
-        kind: 'hello',
-        peer: from,
-        name: hello.name,
-        clusterId: hello.clusterId,
-        // Passing this node's own cluster name as the peer's disables the bootstrapper's name check. The check does not
-        // apply if either node has no cluster name, or if this node has a cluster id to compare instead.
-        clusterName:
-          hello.clusterName === '' || this.#setup.clusterName === '' || this.#clusterId !== undefined
-            ? this.#setup.clusterName
-            : hello.clusterName
-      },
-      this.#nowMs
-    )
+    const { name, clusterId } = hello
+    const ownName = this.#setup.clusterName
+    // Passing this node's own cluster name as the peer's disables the bootstrapper's name check. The check does not
+    // apply if either node has no cluster name, or if this node has a cluster id to compare instead.
+    const isChecked = hello.clusterName !== '' && ownName !== '' && this.#clusterId === undefined
+    const clusterName = isChecked ? hello.clusterName : ownName
+    this.bootstrapper.step({ kind: 'hello', peer: from, name, clusterId, clusterName }, this.#nowMs)
     if (hello.epoch > this.epoch && this.#clusterId === hello.clusterId && this.#trusts(from, hello.epoch))
       this.exchange.request(from, this.map?.epoch)
   }
@@ -455,13 +401,8 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
   }
 
   onPeerRejected(peer: PeerId, code: RejectionCode, reason: string, named?: NodeName): void {
-    this.notices.onRejectingPeer(
-      peer,
-      named ?? this.handshakes.helloOf(peer)?.name ?? (this.map && memberByPeer(this.map, peer)?.name),
-      code,
-      reason,
-      this.map === undefined
-    )
+    const name = named ?? this.handshakes.helloOf(peer)?.name ?? (this.map && memberByPeer(this.map, peer)?.name)
+    this.notices.onRejectingPeer(peer, name, code, reason, this.map === undefined)
   }
 
   #onRejected(from: PeerId, { name, epoch }: Hello, code: RejectionCode, reason: string): void {
@@ -490,7 +431,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     this.record.update({})
     this.bootstrapper.storeAgain()
     this.clusterVersions.storeAgain()
-    this.#node.commit.put(mapKey(), withChecksum(mapKey(), encodeClusterMap(map)))
+    this.mapStore.write(map)
   }
 
   /**
@@ -502,7 +443,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     const memberId = memberByPeer(map, this.#options.peer)?.id
     this.record.joinCluster({ clusterId: map.clusterId, memberId })
     this.clusterVersions.promise(clusterVersionOf(map))
-    commit.put(mapKey(), withChecksum(mapKey(), encodeClusterMap(map)))
+    this.mapStore.write(map)
     commit.afterUrgentFlush(() => {
       log.info('this node belongs to a cluster', {
         clusterId: map.clusterId,

@@ -108,7 +108,7 @@ export class ConnectionDiagnostics {
     if (this.#resolutions.get(source) === response) return
     this.#resolutions.set(source, response)
     if (isError) this.#log.warn('cannot look for other nodes', { source, reason: response })
-    else this.#logOnce(response, () => this.#log.info('looked for other nodes', { source, result: response }))
+    else if (this.#isNew(response)) this.#log.info('looked for other nodes', { source, result: response })
   }
 
   /** Whether this node is no member, and was told that it needs an invite. */
@@ -152,13 +152,12 @@ export class ConnectionDiagnostics {
     // dialled for a while. A wrong secret is always a warning.
     const isOutsider = members !== undefined && name === undefined && (isPeerId(target) || target.includes('/p2p/'))
     const level = (isOutsider || nowMs - this.#startedMs < START_MS) && reason !== WRONG_SECRET ? 'info' : 'warn'
-    this.#logOnce(`${target} ${reason} ${level}`, () => {
-      const shown = name ?? nameAt(target, known)
-      this.#log[level](isOutsider ? 'a node that is not a member cannot be reached' : 'a node cannot be reached', {
-        ...(shown === undefined ? {} : { name: shown }),
-        target,
-        reason
-      })
+    if (!this.#isNew(`${target} ${reason} ${level}`)) return
+    const shown = name ?? nameAt(target, known)
+    this.#log[level](isOutsider ? 'a node that is not a member cannot be reached' : 'a node cannot be reached', {
+      ...(shown === undefined ? {} : { name: shown }),
+      target,
+      reason
     })
   }
 
@@ -171,18 +170,17 @@ export class ConnectionDiagnostics {
     hasNoCluster: boolean
   ): void {
     if (hasNoCluster) this.#blocker = `${name ?? peer} was rejected: ${reason}`
-    this.#logOnce(`reject ${peer} ${code} ${reason}`, () => {
-      const count = code === 'not_invited' || code === 'version' ? ++this.#nonMemberCount : 0
-      if (count <= NON_MEMBERS_LOGGED_MAX) this.#log.warn('rejected a peer', { name, peer, code, reason })
-      else if (Number.isInteger(Math.log2(count)))
-        this.#log.warn('rejected many peers for their invite or version; this is the last one', {
-          name,
-          peer,
-          code,
-          reason,
-          sinceStart: count
-        })
-    })
+    if (!this.#isNew(`reject ${peer} ${code} ${reason}`)) return
+    const count = code === 'not_invited' || code === 'version' ? ++this.#nonMemberCount : 0
+    if (count <= NON_MEMBERS_LOGGED_MAX) this.#log.warn('rejected a peer', { name, peer, code, reason })
+    else if (Number.isInteger(Math.log2(count)))
+      this.#log.warn('rejected many peers for their invite or version; this is the last one', {
+        name,
+        peer,
+        code,
+        reason,
+        sinceStart: count
+      })
   }
 
   /** A peer rejects this node. */
@@ -191,29 +189,26 @@ export class ConnectionDiagnostics {
     else if (code === 'name_taken') {
       this.#blocker = `this node is no member and holds no data, because its name is bound to another peer id: ${reason}`
     } else if (!isMember) this.#blocker = `${name} rejected this node: ${reason}`
-    this.#logOnce(`refused ${by} ${code} ${reason}`, () => {
-      this.#log.warn('this node was rejected', { by: name, peer: by, code, reason })
-    })
+    if (!this.#isNew(`refused ${by} ${code} ${reason}`)) return
+    this.#log.warn('this node was rejected', { by: name, peer: by, code, reason })
   }
 
   /** A second process with a member's identity connected to this node. */
   onMemberDuplicated(peer: PeerId, name: NodeName | undefined, copy: Multiaddr): void {
-    this.#logOnce(`doubled ${peer} ${copy}`, () => {
-      this.#log.warn(
-        "a second process has the identity of a member that is alive: it runs on a copy of that member's data directory, and is rejected; stop the copy, or keep it from reaching this cluster",
-        { name, peer, duplicate: copy }
-      )
-    })
+    if (!this.#isNew(`doubled ${peer} ${copy}`)) return
+    this.#log.warn(
+      "a second process has the identity of a member that is alive: it runs on a copy of that member's data directory, and is rejected; stop the copy, or keep it from reaching this cluster",
+      { name, peer, duplicate: copy }
+    )
   }
 
   /** A second process with this node's identity connected to another node. */
   onSelfDuplicated(by: string, copy: Multiaddr): void {
-    this.#logOnce(`copy ${copy}`, () => {
-      this.#log.warn(
-        "a second process has the identity of this node: it runs on a copy of this node's data directory, and members that know the original reject it; stop the copy, or keep it from reaching this cluster",
-        { duplicate: copy, by }
-      )
-    })
+    if (!this.#isNew(`copy ${copy}`)) return
+    this.#log.warn(
+      "a second process has the identity of this node: it runs on a copy of this node's data directory, and members that know the original reject it; stop the copy, or keep it from reaching this cluster",
+      { duplicate: copy, by }
+    )
   }
 
   /**
@@ -221,18 +216,18 @@ export class ConnectionDiagnostics {
    * of the members that this node knows is connected.
    */
   onOutdatedMap(peer: PeerId, name: NodeName | undefined): void {
-    this.#logOnce(`outdated ${peer}`, () => {
-      this.#log.warn(
-        'a peer that joined while this node was away has a newer map of this cluster, and no member that this node knows can be reached. If this node was declared lost, its own data is outdated: in that case, stop this node, move its data directory away, and start it again',
-        { name, peer, warningCode: 'GOKEYDB_OUTDATED_MAP' }
-      )
-    })
+    if (!this.#isNew(`outdated ${peer}`)) return
+    this.#log.warn(
+      'a peer that joined while this node was away has a newer map of this cluster, and no member that this node knows can be reached. If this node was declared lost, its own data is outdated: in that case, stop this node, move its data directory away, and start it again',
+      { name, peer, warningCode: 'GOKEYDB_OUTDATED_MAP' }
+    )
   }
 
-  #logOnce(what: string, say: () => void): void {
-    if (this.#logged.has(what)) return
+  /** Whether the message with this key has not been logged yet. From now on, it counts as logged. */
+  #isNew(key: string): boolean {
+    if (this.#logged.has(key)) return false
     if (this.#logged.size > LOGGED_MAX) this.#logged.clear()
-    this.#logged.add(what)
-    say()
+    this.#logged.add(key)
+    return true
   }
 }

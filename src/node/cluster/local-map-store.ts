@@ -55,11 +55,16 @@ export class LocalMapStore {
     this.#commit.atClose(() => {
       this.#isStoreDue = false
       newest = this.#map ?? map
-      this.#commit.put(mapKey(), withChecksum(mapKey(), encodeClusterMap(newest)))
+      this.write(newest)
     })
     this.#commit.afterUrgentFlush(() => {
       this.#stored(newest)
     })
+  }
+
+  /** Puts a map into the next disk batch. */
+  write(map: ClusterMap): void {
+    this.#commit.put(mapKey(), withChecksum(mapKey(), encodeClusterMap(map)))
   }
 
   /**

@@ -97,7 +97,7 @@ export function mapChange(epoch: Epoch, command: MapCommand, nameOf: NameOf): Ma
     case 'split':
       return { epoch, kind: 'split', partitions: command.partitionCount }
     case 'commit-merge':
-      return { epoch, kind: 'join', id: command.partition } // clients have always known this change as "join"
+      return { epoch, kind: 'join', id: command.partition }
     case 'seal':
     case 'unseal':
     case 'merged':

@@ -1,11 +1,11 @@
 import { toEpoch } from '../../base/index.js'
-import type { Epoch } from '../../base/index.js'
+import type { Epoch, KvErrorDetail } from '../../base/index.js'
 import { memberById } from '../../core/cluster-map/index.js'
 import { MAP_CHANGE_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
 import type { MapResponse, MapCallback, MapReport } from '../../ports/index.js'
 import type { Cluster } from './cluster.js'
-import { mapChange, mapReport, unnamed } from './map-report.js'
+import { mapChange, mapReport, unnamed, type NameOf } from './map-report.js'
 
 /**
  * Maximum number of clients that wait at this node for the cluster map to change. Further clients are told to retry.
@@ -74,32 +74,23 @@ export class MapWatchRegistry {
    * @returns a function that cancels the watch
    */
   watch(after: number, timeoutMs: number, nowMs: number, callback: MapCallback): () => void {
-    if (this.#isClosed) callback({ kind: 'failed', detail: { code: 'stopping' } })
-    else if (this.#map === undefined)
-      callback({ kind: 'failed', detail: { code: 'not_ready', reason: 'it belongs to no cluster yet' } })
-    else if (this.#watchers.size >= MAP_WATCHERS_MAX) {
-      callback({
-        kind: 'failed',
-        detail: {
-          code: 'overloaded',
-          reason: `${MAP_WATCHERS_MAX} clients watch the map here already`,
-          retryAfterSeconds: 1
-        }
-      })
-    } else {
-      const watcher: Watcher = {
-        after: toEpoch(after),
-        deadlineMs: nowMs + timeoutMs,
-        requestUntilMs: undefined,
-        callback
-      }
-      this.#watchers.add(watcher)
-      this.#nextAtMs = nowMs
-      return () => {
-        this.#watchers.delete(watcher)
-      }
+    const detail = this.#findRejection()
+    if (detail !== undefined) {
+      callback({ kind: 'failed', detail })
+      return () => {}
     }
-    return () => {}
+    const watcher = { after: toEpoch(after), deadlineMs: nowMs + timeoutMs, requestUntilMs: undefined, callback }
+    this.#watchers.add(watcher)
+    this.#nextAtMs = nowMs
+    return () => void this.#watchers.delete(watcher)
+  }
+
+  #findRejection(): KvErrorDetail | undefined {
+    if (this.#isClosed) return { code: 'stopping' }
+    if (this.#map === undefined) return { code: 'not_ready', reason: 'it belongs to no cluster yet' }
+    if (this.#watchers.size < MAP_WATCHERS_MAX) return undefined
+    const reason = `${MAP_WATCHERS_MAX} clients watch the map here already`
+    return { code: 'overloaded', reason, retryAfterSeconds: 1 }
   }
 
   /** To be called when a new map has become durable on this node. */
@@ -175,19 +166,9 @@ export class MapWatchRegistry {
   #changes(after: Epoch, map: ClusterMap): MapResponse | undefined {
     const { history } = this.#cluster.mapStore
     const commands = history.between(after, map.epoch)
-    return (
-      commands && {
-        kind: 'changes',
-        epoch: map.epoch,
-        changes: commands.map((command, index) =>
-          mapChange(
-            toEpoch(after + 1 + index),
-            command,
-            (member) => memberById(map, member)?.name ?? history.removedName(member) ?? unnamed(member)
-          )
-        )
-      }
-    )
+    const nameOf: NameOf = (member) => memberById(map, member)?.name ?? history.removedName(member) ?? unnamed(member)
+    const changes = commands?.map((command, index) => mapChange(toEpoch(after + 1 + index), command, nameOf))
+    return changes && { kind: 'changes', epoch: map.epoch, changes }
   }
 
   /** The node stops: watchers get an error, and should retry at another node. */

@@ -65,17 +65,14 @@ export class PeerAuthorizer {
 
   /** Whether a peer may read and write keys, and request reports and changes, once its handshake is accepted. */
   isTrusted(peer: PeerId): boolean {
-    const {
-      cluster: { map },
-      turn
-    } = this.#node
+    const { map } = this.#node.cluster
     if (map?.admission === undefined) return true
     if (isRevoked(map, peer)) return false
     if (this.#invited.has(peer)) return true
     return (
       !isClosed(map) ||
       memberByPeer(map, peer) !== undefined ||
-      turn.nowMs < (this.#formerMembers.get(peer) ?? -Infinity)
+      this.#node.turn.nowMs < (this.#formerMembers.get(peer) ?? -Infinity)
     )
   }
 
