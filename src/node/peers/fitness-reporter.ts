@@ -1,6 +1,5 @@
 import type { Fitness } from '../../core/replication/index.js'
 import type { ClusterContext } from './cluster-context.js'
-import type { FitnessMonitor } from './fitness-monitor.js'
 
 /** Milliseconds between the test writes that show whether a slow disk has recovered. */
 const PROVE_DISK_EVERY_MS = 500
@@ -11,13 +10,11 @@ const PROVE_DISK_EVERY_MS = 500
  */
 export class FitnessReporter {
   readonly #node: ClusterContext
-  readonly #monitor: FitnessMonitor
   #fitness: Fitness = 'fit'
   #proveDiskAtMs = 0
 
-  constructor(node: ClusterContext, monitor: FitnessMonitor) {
+  constructor(node: ClusterContext) {
     this.#node = node
-    this.#monitor = monitor
   }
 
   /**
@@ -26,7 +23,7 @@ export class FitnessReporter {
    */
   report(isDraining: boolean, nowMs: number): void {
     const { log, replicas, commit } = this.#node
-    const { fitness } = this.#monitor
+    const { fitness } = this.#node.fitnessMonitor
     if (fitness === 'fit' && this.#fitness === 'fit' && !isDraining) return
     if (fitness === 'unfit' && this.#fitness === 'fit')
       log.warn(

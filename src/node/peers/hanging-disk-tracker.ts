@@ -19,12 +19,8 @@ export class HangingDiskTracker {
   readonly #known = new Map<MemberId, { readonly sinceMs: number; readonly heardMs: number }>()
   #reportAtMs = -Infinity
   #nowMs = -Infinity
-  #isOwn = false
-
   /** Whether this node's own disk hangs. */
-  get isOwn(): boolean {
-    return this.#isOwn
-  }
+  isOwn = false
 
   /**
    * Called whenever the node handles an event, at least once a second.
@@ -33,9 +29,9 @@ export class HangingDiskTracker {
    */
   tick(lateMs: number, nowMs: number): boolean {
     this.#nowMs = nowMs
-    this.#isOwn = lateMs >= REPORT_AFTER_MS
+    this.isOwn = lateMs >= REPORT_AFTER_MS
     for (const [member, { heardMs }] of this.#known) if (nowMs - heardMs >= FORGET_MS) this.#known.delete(member)
-    if (!this.#isOwn || nowMs < this.#reportAtMs) return false
+    if (!this.isOwn || nowMs < this.#reportAtMs) return false
     this.#reportAtMs = nowMs + REPORT_EVERY_MS
     return true
   }

@@ -12,26 +12,17 @@ const PROBE_DELAY_SHARE_MAX = 0.45
 const LISTENER_SYNC_PROBES = 2
 
 /** Builds the options of the membership protocol (SWIM) from the configurable settings, with defaults for the rest. */
-export function buildMembershipOptions(
-  {
-    probeIntervalMs,
-    probeTimeoutMs,
-    syncIntervalMs,
-    reconnectIntervalMs,
-    deadRememberedMs,
-    meshMembersMax
-  }: NodeTuning,
-  hasNoReplicas = false
-): MembershipOptions {
+export function buildMembershipOptions(tuning: NodeTuning, hasNoReplicas = false): MembershipOptions {
+  const { probeIntervalMs, syncIntervalMs, deadRememberedMs } = tuning
   return {
     ...defaultMembershipOptions,
     probeIntervalMs,
     probeDelayMsMax: Math.floor(PROBE_DELAY_SHARE_MAX * probeIntervalMs),
-    probeTimeoutMs,
+    probeTimeoutMs: tuning.probeTimeoutMs,
     syncIntervalMs: hasNoReplicas ? Math.min(syncIntervalMs, LISTENER_SYNC_PROBES * probeIntervalMs) : syncIntervalMs,
-    reconnectIntervalMs,
+    reconnectIntervalMs: tuning.reconnectIntervalMs,
     deadRememberedMs,
     leftRememberedMs: deadRememberedMs,
-    meshMembersMax
+    meshMembersMax: tuning.meshMembersMax
   }
 }

@@ -1,5 +1,5 @@
 import { withoutPeer, withPeer } from '../../base/index.js'
-import type { Multiaddr, Prng } from '../../base/index.js'
+import type { Multiaddr, PeerId, Prng } from '../../base/index.js'
 import { NEIGHBOURS_MAX } from '../../core/membership/index.js'
 import type { Membership, MemberView } from '../../core/membership/index.js'
 import type { MemberRecord } from '../../../protocols/membership/index.js'
@@ -167,25 +167,19 @@ export class PeerDiscovery {
    * clusters skip this, because all their nodes would keep dialling the same few addresses.
    */
   #dialJoinAddresses(nowMs: number): void {
-    const {
-      cluster: { map },
-      effects
-    } = this.#node
     if (nowMs < this.#dialJoinAtMs || this.#membership.usesOverlay) return
     this.#dialJoinAtMs = nowMs + DIAL_FOR_UNKNOWN_EVERY_MS
-    const isAnyAbsent = map?.members.some(
-      ({ peer }) => peer !== undefined && !isAliveOrSuspect(this.#membership.get(peer))
-    )
+    const isAnyAbsent = this.#memberPeers.some((peer) => !isAliveOrSuspect(this.#membership.get(peer)))
     // If this node was started with the `expect` setting, dial the seed addresses even if no member is absent. All
     // nodes may list the same seed node. If that node has restarted without its disk, it knows no peers, and can only
     // rejoin if others dial it.
     const isAlike = this.#options.origin.kind === 'expecting'
-    if (isAnyAbsent !== true && !this.sources.canChange && !isAlike) return
+    if (!isAnyAbsent && !this.sources.canChange && !isAlike) return
     this.sources.resolve(RESOLVE_EVERY_MS, nowMs)
     const members = this.#membership.members().filter((view) => !isAlike || isAliveOrSuspect(view))
     const known = new Set(members.flatMap(({ record }) => record.multiaddrs))
     for (const multiaddr of this.sources.toDial(nowMs))
-      if (!known.has(withoutPeer(multiaddr))) effects.emit({ kind: 'dial', multiaddr })
+      if (!known.has(withoutPeer(multiaddr))) this.#node.effects.emit({ kind: 'dial', multiaddr })
   }
 
   /**
@@ -208,10 +202,7 @@ export class PeerDiscovery {
    * node.
    */
   get #isInMinority(): boolean {
-    const {
-      cluster: { map }
-    } = this.#node
-    const peers = map?.members.flatMap(({ peer }) => peer ?? []) ?? []
+    const peers = this.#memberPeers
     return (
       peers.length > 0 &&
       2 * peers.filter((peer) => isAliveOrSuspect(this.#membership.get(peer))).length <= peers.length
@@ -220,14 +211,11 @@ export class PeerDiscovery {
 
   /** Whether the map lists a member for which no address is known, because this node has never heard of it. */
   get #isMemberUnknown(): boolean {
-    const {
-      cluster: { map }
-    } = this.#node
-    return (
-      map?.members.some(
-        ({ peer }) => peer !== undefined && peer !== this.#options.peer && !this.#membership.knows(peer)
-      ) === true
-    )
+    return this.#memberPeers.some((peer) => peer !== this.#options.peer && !this.#membership.knows(peer))
+  }
+
+  get #memberPeers(): PeerId[] {
+    return this.#node.cluster.map?.members.flatMap(({ peer }) => peer ?? []) ?? []
   }
 
   /**

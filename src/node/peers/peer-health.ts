@@ -4,7 +4,7 @@ import type { Generation, MemberId, PeerId } from '../../base/index.js'
 export interface PeerHealth {
   /**
    * The time (ms) at which a peer died or left. Undefined if it is present, and -Infinity if this node has never heard
-   * of it.
+   * of it, or if it is revoked.
    */
   goneSinceMs(peer: PeerId): number | undefined
   /** Whether this node knows the peer id of a member, and that peer has not died or left. */

@@ -120,19 +120,10 @@ export class PeerManager implements PeerHealth {
     const { nowMs } = node.turn
     this.#node = node
     this.#options = options
-    this.membership = new Membership(
-      {
-        peer: options.peer,
-        name: options.name,
-        generation: boot.generation,
-        multiaddrs: addressesToTell(transport.multiaddrs()),
-        http: options.http
-      },
-      buildMembershipOptions(options.tuning, options.hasNoReplicas),
-      random,
-      nowMs,
-      signatures
-    )
+    const { peer, name, http, tuning } = options
+    const self = { peer, name, generation: boot.generation, multiaddrs: addressesToTell(transport.multiaddrs()), http }
+    const membershipOptions = buildMembershipOptions(tuning, options.hasNoReplicas)
+    this.membership = new Membership(self, membershipOptions, random, nowMs, signatures)
     const remembered = [...boot.knownPeers].map(([peer, known]): MemberRecord => {
       const { name, generation, incarnation, multiaddrs, http, signature } = known
       return { peer, name, generation, incarnation, health: known.left ? 'left' : 'alive', multiaddrs, http, signature }
@@ -172,16 +163,11 @@ export class PeerManager implements PeerHealth {
     }
   }
 
-  /**
-   * The time (ms) at which a peer died or left, according to membership. Returns undefined if the peer is present, and
-   * -Infinity if this node has never heard of it, or if it is revoked.
-   */
   goneSinceMs(peer: PeerId): number | undefined {
     const view = this.#node.cluster.entry.isRevoked(peer) ? undefined : this.membership.get(peer)
     return isAliveOrSuspect(view) ? undefined : (view?.sinceMs ?? -Infinity)
   }
 
-  /** Whether the cluster map has a peer id for this member, and that peer is alive or only suspected. */
   isPresent(member: MemberId): boolean {
     const peer = this.#node.cluster.peerOf(member)
     return peer !== undefined && this.goneSinceMs(peer) === undefined
@@ -214,10 +200,6 @@ export class PeerManager implements PeerHealth {
     )
   }
 
-  /**
-   * Whether this node is connected to a member; undefined in a large cluster, where connections are only opened on
-   * demand.
-   */
   isConnected(member: MemberId): boolean | undefined {
     const { cluster } = this.#node
     const peer = cluster.peerOf(member)
@@ -227,9 +209,6 @@ export class PeerManager implements PeerHealth {
     )
   }
 
-  /**
-   * Whether a member has just failed to respond to this node. It may be slow, or may have lost its power a moment ago.
-   */
   isSilent(member: MemberId, nowMs: number): boolean {
     const peer = this.#node.cluster.peerOf(member)
     return peer !== undefined && this.#deadConnections.isUnresponsive(peer, SILENT_MS, nowMs)
@@ -268,15 +247,10 @@ export class PeerManager implements PeerHealth {
     return this.isUnreached(peer, nowMs) && this.#unreached.isConfirmed(peer) && !this.isSuspect(peer)
   }
 
-  /**
-   * Whether membership suspects a peer: the peer has not responded lately, and will be declared dead if it does not
-   * respond soon.
-   */
   isSuspect(peer: PeerId): boolean {
     return this.membership.get(peer)?.record.health === 'suspect'
   }
 
-  /** The newest generation of a peer that this node has heard of, or undefined if it knows of none. */
   generationOf(peer: PeerId): Generation | undefined {
     return this.membership.get(peer)?.record.generation
   }
@@ -332,10 +306,8 @@ export class PeerManager implements PeerHealth {
 
   /** Adds a clock request to a ping, and this node's clock reading to an ack. */
   #withClock(to: PeerId, message: MembershipMessage): MembershipMessage {
-    const {
-      time,
-      turn: { nowMs }
-    } = this.#node
+    const { time } = this.#node
+    const { nowMs } = this.#node.turn
     if (message.kind === 'ping') return { ...message, ...time.createClockRequest(nowMs) }
     return message.kind === 'ack'
       ? { ...message, ...time.createClockResponse(this.#requestedMs.get(to), nowMs) }
@@ -469,16 +441,6 @@ export class PeerManager implements PeerHealth {
     if (idle.length > 0) log.debug('closed idle connections', { count: idle.length })
   }
 
-  /** Whether all members are present, except configured nodes that have never joined. */
-  get #areAllPresent(): boolean {
-    const { cluster } = this.#node
-    return (
-      cluster.map?.members.every(
-        ({ peer }) => peer === undefined || peer === this.#options.peer || this.goneSinceMs(peer) === undefined
-      ) === true
-    )
-  }
-
   /**
    * Searches the DHT for the cluster, if this node is alone or a regular search is due. Also looks up dead members,
    * since they may have moved.
@@ -490,7 +452,11 @@ export class PeerManager implements PeerHealth {
     if (cluster.clusterId === undefined || this.#options.hasNoReplicas === true) return
     const acceptedCount = cluster.handshakes.accepted().length
     const searcherCount = acceptedCount - cluster.handshakes.membersWithoutReplicas().length
-    const areAllPresent = this.#areAllPresent
+    // Configured nodes that have never joined do not count as missing.
+    const areAllPresent =
+      cluster.map?.members.every(
+        ({ peer }) => peer === undefined || peer === this.#options.peer || this.goneSinceMs(peer) === undefined
+      ) === true
     const isLargeGroup = searcherCount > SEARCHERS_MAX
     if (isLargeGroup && fitnessMonitor.isOverloaded) return
     if (isLargeGroup && !areAllPresent && !this.#random.chance(SEARCHERS_MAX, searcherCount)) return
@@ -574,15 +540,10 @@ export class PeerManager implements PeerHealth {
       if (kind === 'died')
         this.#hangUpAtMs.set(record.peer, this.#nowMs + DEAD_HANG_UP_PROBES * this.#options.tuning.probeIntervalMs)
       if (record.health === 'dead' || record.health === 'left') this.#unreached.forget(record.peer)
-      if (kind !== 'changed') this.eventCounts[kind]++
-      if (kind !== 'changed')
-        log.info(`a member ${kind}`, {
-          name: record.name,
-          peer: record.peer,
-          generation: record.generation,
-          incarnation: record.incarnation,
-          was: previous?.health
-        })
+      if (kind === 'changed') continue
+      const { name, peer, generation, incarnation } = record
+      this.eventCounts[kind]++
+      log.info(`a member ${kind}`, { name, peer, generation, incarnation, was: previous?.health })
     }
     for (const record of output.remember) {
       effects.emit({ kind: 'set-addresses', peer: record.peer, multiaddrs: record.multiaddrs })
@@ -622,13 +583,8 @@ export class PeerManager implements PeerHealth {
       // addresses, it was an earlier run of this node, whose disk has since been lost. If it used another address, it
       // runs on a copy of this node's disk. Members know whether this process or the copy belongs to the cluster, and
       // say so in their handshakes.
-      if (
-        elsewhere === undefined ||
-        transport
-          .multiaddrs()
-          .map(withoutPeer)
-          .some((own) => record.multiaddrs.includes(own))
-      ) {
+      const isOwn = transport.multiaddrs().some((own) => record.multiaddrs.includes(withoutPeer(own)))
+      if (elsewhere === undefined || isOwn) {
         this.#node.turn.fatal(
           `this node lost its newest generation (${kind}: it announced generation ${record.generation}, but its disk has no record of that); a node that has lost its disk must not return under its old identity`
         )
