@@ -223,7 +223,7 @@ export class NodeParts implements StoreContext {
     )
     this.doubleBuffer = new BucketDoubleBuffer(this, boot)
     this.ranges = new RangeReader(this)
-    this.replicas = new ReplicaSet(this, this.events, { tuning, promisedMs: boot.node.promiseMs }, replicasRandom)
+    this.replicas = new ReplicaSet(this, this.events, replicasRandom)
     this.cluster = new Cluster(this, this.replicas, this.time, this.events)
     this.mapWatches = new MapWatchRegistry(this.cluster)
     this.peerManager = new PeerManager(this, peersRandom)

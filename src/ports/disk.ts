@@ -1,3 +1,4 @@
+import { DecodeError } from '../base/index.js'
 import type { FreeSpace } from '../../protocols/replication/index.js'
 
 export type { FreeSpace }
@@ -160,6 +161,10 @@ export class DiskError extends Error {
     this.code = code
   }
 }
+
+/** Whether a read has thrown `error` because of the disk or a damaged record, and not because of a bug. */
+export const isReadError = (error: unknown): error is DiskError | DecodeError =>
+  error instanceof DiskError || error instanceof DecodeError
 
 /** A read has failed because of one record. Any other `DiskError` may concern any number of them. */
 export class DamageError extends DiskError {

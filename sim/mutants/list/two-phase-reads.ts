@@ -72,9 +72,9 @@ export const twoPhaseReadMutants: readonly Mutant[] = [
     id: 'commit-wakes-no-waiter',
     about: 'A transaction across partitions does not wake the commands that wait for its keys.',
     breaks: 'a blocked command is woken when its key gets an element',
-    file: 'src/node/replicas/proposals/programs/program-queue.ts',
-    find: 'this.#waiters.changed(0, key)',
-    replace: 'this.#waiters.changed(1, key)'
+    file: 'src/node/transactions/transaction-participant.ts',
+    find: 'programs.waiters.changed(0, key)',
+    replace: 'programs.waiters.changed(1, key)'
   },
   {
     // Only a push while the claim is in flight exposes this, and only if the client has just left.

@@ -57,8 +57,8 @@ export const twoPhaseStoreMutants: readonly Mutant[] = [
     more: [
       {
         file: QUEUE,
-        find: '!held.has(this.#waiters.scopeOf(work)) &&',
-        replace: '(!held.has(this.#waiters.scopeOf(work)) || programOf(work).collectCount !== undefined) &&'
+        find: '!held.has(this.waiters.scopeOf(work)) &&',
+        replace: '(!held.has(this.waiters.scopeOf(work)) || programOf(work).collectCount !== undefined) &&'
       },
       {
         file: QUEUE,

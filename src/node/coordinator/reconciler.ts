@@ -275,7 +275,7 @@ export class PlacementReconciler {
     if (!isDue && known.isSettled && !replica.group.isAnyLogLost && !this.#hasOtherBuckets(replica, map))
       return undefined
     const isCommitted = replica.group.isConfigurationCommitted
-    if (isCommitted && known?.desired[0] !== desired[0]) replica.prefer(desired[0])
+    if (isCommitted && known?.desired[0] !== desired[0]) replica.executor.touch().setPreferred(desired[0])
     const committedRoles = this.#currentRoles(replica, map, desired, nowMs)
     const isSettled = isCommitted && this.#step(replica, map, desired, self, nowMs)
     // Schedule the next step of the membership change. It comes sooner while the number of voters is even, because the

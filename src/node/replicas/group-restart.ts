@@ -1,4 +1,4 @@
-import { emptySlice, SYSTEM_PARTITION, toBucket, toRevision } from '../../base/index.js'
+import { emptySlice, toBucket, toRevision } from '../../base/index.js'
 import type { BucketRange, MemberId, PartitionId, Term } from '../../base/index.js'
 import {
   encodeLogStart,
@@ -12,7 +12,6 @@ import {
 import { encodeSession, KvState } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { recoveredStart } from '../../core/replication/index.js'
-import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { encodeHardState } from '../../../protocols/replication/index.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import { emptyPartition } from '../persistence/boot.js'
@@ -70,16 +69,11 @@ export function storeInheritedState(
 }
 
 /**
- * Writes the initial disk records of the system partition when it starts again from this member's copy of the map. The
- * map itself is not stored here: the caller has to call the state machine's `store`.
+ * Writes the initial Raft records of a group that starts again with this member as its only voter. The caller stores
+ * the state.
  * @returns the replica's boot state
  */
-export const restartSystemPartition = (commit: GroupCommit, map: ClusterMap, restart: GroupRestart): PartitionBoot => ({
-  ...restartGroup(commit, SYSTEM_PARTITION, restart),
-  map
-})
-
-function restartGroup(
+export function restartGroup(
   commit: GroupCommit,
   id: PartitionId,
   { self, term, before = emptyPartition }: GroupRestart

@@ -159,11 +159,8 @@ export class QuorumLossRecovery {
    * split, and the split-off partitions are either unreachable or about to continue from this replica after a recovery.
    */
   mayHaveLastKeys({ partition, hasState, damagedBoot, machine: { slice } }: Replica): boolean {
-    const {
-      replicas: { map },
-      replicas,
-      events
-    } = this.#parts
+    const { replicas, events } = this.#parts
+    const { map } = replicas
     if ((!hasState && damagedBoot?.salvage === undefined) || slice === undefined || map === undefined) return false
     const others = map.partitions.filter(
       ({ id, range }) => id !== partition && range.first <= slice.range.last && range.last >= slice.range.first

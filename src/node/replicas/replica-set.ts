@@ -11,14 +11,14 @@ import {
 } from '../../core/disk-format/index.js'
 import { bucketRange } from '../../core/placement/index.js'
 import { SendWindowTable } from '../../core/replication/index.js'
-import type { Fitness, GroupOptions } from '../../core/replication/index.js'
+import type { Fitness, GroupBoot, GroupOptions } from '../../core/replication/index.js'
 import type { ClusterMap, MapPartition } from '../../../protocols/cluster/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/replication/index.js'
-import type { DiskUse, NodeTuning } from '../../ports/index.js'
+import type { DiskUse } from '../../ports/index.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { KeysBoot, PartitionBoot } from '../persistence/boot.js'
 import { emptyPartition } from '../persistence/boot.js'
-import { restartSystemPartition } from './group-restart.js'
+import { restartGroup } from './group-restart.js'
 import { groupTuningOf } from './group-tuning.js'
 import { LogBudget } from './replica/log-budget.js'
 import { ApplyThrottle } from './replica/apply-throttle.js'
@@ -50,33 +50,16 @@ const INITIAL_EPOCH = 1
 /** How often to check whether the replica of a partition that was merged into another is still needed, in ms. */
 const SWEEP_AGAIN_MS = 1000
 
-export interface ReplicaSetOptions {
-  readonly tuning: NodeTuning
-  /**
-   * Before a restart, this node may have promised not to elect another master (a lease). That promise can hold for this
-   * many ms after startup.
-   */
-  readonly promisedMs: number
-}
-
 /** What a new `Replica` has to know about its group, besides the records on disk. */
-interface GroupStart {
-  /**
-   * The preferred master. Leadership is transferred back to this voter once the voter has kept up with the log for long
-   * enough.
-   */
-  readonly preferred: MemberId | undefined
+interface GroupStart extends Pick<GroupOptions, 'preferred'>, Pick<GroupBoot, 'initialLeader'> {
   /** The group's first voters, used if no Raft configuration of the group is stored on disk. */
   readonly initialVoters: readonly MemberId[] | undefined
-  /** If the group was created by splitting a partition: its first master, which leads without an election. */
-  readonly initialLeader: MemberId | undefined
 }
 
 /** All replicas of one node, including that of the system partition. */
 export class ReplicaSet implements ReplicaOwner, ReplicaRegistry {
   readonly #node: NodeContext
   readonly #owner: MapListener
-  readonly #options: ReplicaSetOptions
   readonly system = new SystemPartition()
   readonly queues: RequestQueues
   readonly windows = new SendWindowTable()
@@ -121,21 +104,13 @@ export class ReplicaSet implements ReplicaOwner, ReplicaRegistry {
    */
   hasLeft = false
   #nowMs = 0
-  /** Whether this node's disk and event loop are fast enough for it to be a master, as last reported to the groups. */
-  #fitness: Fitness = 'fit'
 
-  constructor(
-    node: NodeContext,
-    owner: QueueServices & ResultListener & MapListener,
-    options: ReplicaSetOptions,
-    random: Prng
-  ) {
+  constructor(node: NodeContext, owner: QueueServices & ResultListener & MapListener, random: Prng) {
     const { commit, disk, events, doubleBuffer, writeBuffer, filters, log } = node
-    const { tuning } = options
+    const { tuning } = node.options
     const buckets = this.#owners
     this.#node = node
     this.#owner = owner
-    this.#options = options
     this.queues = new RequestQueues(owner, commit, node, tuning)
     this.schedule = new ReplicaSchedule(this, events, tuning, random)
     this.#freeSpaceReporter = new FreeSpaceReporter(commit, log)
@@ -154,9 +129,7 @@ export class ReplicaSet implements ReplicaOwner, ReplicaRegistry {
       random
     }
     const isPlacedHere = (partition: PartitionId): boolean =>
-      this.map !== undefined &&
-      this.self !== undefined &&
-      partitionById(this.map, partition)?.replicas.includes(this.self) === true
+      this.#placed(partition)?.replicas.some((member) => member === this.self) === true
     this.retired = new RetiredReplicaCleaner(node, buckets, isPlacedHere)
     const changing = { replicas: this, buckets, retired: this.retired, events, commit, log }
     this.splitAndMerge = new SplitMergeHandler(changing)
@@ -196,6 +169,10 @@ export class ReplicaSet implements ReplicaOwner, ReplicaRegistry {
   queueAt(bucket: Bucket): RequestQueue | undefined {
     const owner = this.#owners.at(bucket)
     return owner === undefined || this.hasLeft || this.#oldHalves.has(owner) ? undefined : this.queues.get(owner)
+  }
+
+  #placed(partition: PartitionId): MapPartition | undefined {
+    return this.map && partitionById(this.map, partition)
   }
 
   get(partition: PartitionId): Replica | undefined {
@@ -257,7 +234,7 @@ export class ReplicaSet implements ReplicaOwner, ReplicaRegistry {
    * group, no new one is created.
    */
   #onVoteRequest(partition: PartitionId, nowMs: number): void {
-    const placed = this.map === undefined ? undefined : partitionById(this.map, partition)
+    const placed = this.#placed(partition)
     if (this.map !== undefined && placed !== undefined && this.retired.get(partition) === undefined)
       this.#startNewReplica(this.map, placed, nowMs)
   }
@@ -336,13 +313,7 @@ export class ReplicaSet implements ReplicaOwner, ReplicaRegistry {
   }
 
   openSplitOff(partition: PartitionId, boot: KeysBoot, initialLeader: MemberId | undefined): void {
-    this.#openKeys(
-      partition,
-      boot,
-      this.map === undefined ? undefined : partitionById(this.map, partition),
-      this.#nowMs,
-      initialLeader
-    )
+    this.#openKeys(partition, boot, this.#placed(partition), this.#nowMs, initialLeader)
     this.#isStartDue = true // the map may request a recovery of this group that had to wait for the replica
   }
 
@@ -455,11 +426,8 @@ export class ReplicaSet implements ReplicaOwner, ReplicaRegistry {
     this.#boots?.delete(SYSTEM_PARTITION)
     if (this.#byPartition.has(SYSTEM_PARTITION) || !this.retired.isClear(SYSTEM_PARTITION)) return
     if (this.#mapRestartTerm !== undefined) {
-      const boot = restartSystemPartition(this.#node.commit, map, {
-        self,
-        term: this.#mapRestartTerm,
-        before: this.retired.get(SYSTEM_PARTITION)
-      })
+      const restart = { self, term: this.#mapRestartTerm, before: this.retired.get(SYSTEM_PARTITION) }
+      const boot = { ...restartGroup(this.#node.commit, SYSTEM_PARTITION, restart), map }
       this.#mapRestartTerm = undefined
       this.#openSystem(map, boot, nowMs).store(boot.group.logStart)
     } else if (found !== undefined || map.systemVoters.includes(self))
@@ -488,7 +456,8 @@ export class ReplicaSet implements ReplicaOwner, ReplicaRegistry {
 
   #open(machine: Machine, boot: PartitionBoot, listener: ReplicaListener, group: GroupStart, nowMs: number): Replica {
     const { commit } = this.#node
-    const { tuning, promisedMs } = this.#options
+    const { tuning } = this.#node.options
+    const { promiseMs: promisedMs } = this.#node.boot.node
     const { partition } = machine
     const { preferred, initialVoters, initialLeader } = group
     const { self } = this
@@ -501,19 +470,17 @@ export class ReplicaSet implements ReplicaOwner, ReplicaRegistry {
       voters: initialVoters ?? [toMemberId(self + 1)],
       learners: []
     }
+    const logStart = { ...boot.group.logStart, configuration }
     this.retired.onRecreated(partition)
     if (boot.group.configuration === undefined && boot.failure === undefined)
-      commit.put(logStartKey(partition), encodeLogStart(partition, { ...boot.group.logStart, configuration }))
-    const records = new RaftLogStore(partition, commit, boot.records, {
-      hardState: boot.group.hardState,
-      logStart: { ...boot.group.logStart, configuration }
-    })
+      commit.put(logStartKey(partition), encodeLogStart(partition, logStart))
+    const records = new RaftLogStore(partition, commit, boot.records, { hardState: boot.group.hardState, logStart })
     if (boot.droppedLog !== undefined) {
       this.#node.log.warn('the beginning of a log is damaged, and is dropped because the state contains it', {
         partition,
         reason: boot.droppedLog
       })
-      records.storeStart({ ...boot.group.logStart, configuration })
+      records.storeStart(logStart)
     }
     const replica = new Replica(
       this.#replicaParts,
@@ -533,7 +500,7 @@ export class ReplicaSet implements ReplicaOwner, ReplicaRegistry {
       nowMs
     )
     if (boot.failure !== undefined) replica.lifecycle.stopDamaged(boot.failure, boot.damaged)
-    else if (this.#fitness !== 'fit') replica.input()?.setFitness(this.#fitness, nowMs)
+    else if (this.queues.fitness !== 'fit') replica.input()?.setFitness(this.queues.fitness, nowMs)
     this.#freeSpaceReporter.started(replica, nowMs)
     this.#replicas.push(replica)
     this.#byPartition.set(partition, replica)
@@ -597,8 +564,7 @@ export class ReplicaSet implements ReplicaOwner, ReplicaRegistry {
    * masters retry leadership transfers.
    */
   setFitness(fitness: Fitness, nowMs: number): void {
-    if (fitness === this.#fitness && fitness !== 'unfit') return
-    this.#fitness = fitness
+    if (fitness === this.queues.fitness && fitness !== 'unfit') return
     this.queues.fitness = fitness
     for (const replica of this.#replicas) replica.input()?.setFitness(fitness, nowMs)
   }

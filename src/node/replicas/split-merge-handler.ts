@@ -172,13 +172,7 @@ export class SplitMergeHandler implements Neighbours {
     const replica = replicas.get(command.right)
     const machine = replicas.queue(command.right)?.machine
     if (machine?.slice.range.first !== last + 1) return undefined
-    if (
-      replica === undefined ||
-      machine === undefined ||
-      !replica.executor.catchUpWith(command) ||
-      machine.sealed !== command.seal
-    )
-      return undefined
+    if (replica?.executor.catchUpWith(command) !== true || machine.sealed !== command.seal) return undefined
     log.info('a partition absorbs its right neighbour', { right: command.right, keyCount: machine.keyCount })
     replica.lifecycle.endAbsorbed()
     replicas.remove(replica)

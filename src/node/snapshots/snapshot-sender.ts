@@ -236,7 +236,7 @@ export class SnapshotSender {
       replica.snapshotSent(to, false, turn.nowMs)
       return
     }
-    const progress = replica.retention.beginSnapshot(to, replica.machine.storedBytes)
+    const progress = replica.retention.throttle.begin(to, replica.machine.storedBytes)
     // An undefined `progress` means that a snapshot is already being sent to this member. The Raft group repeats its
     // request after a timeout, and a large snapshot takes longer than that.
     if (progress === undefined) return

@@ -209,8 +209,9 @@ export class TransactionParticipant {
       if (!this.#respondAtOnce({ work, request }, nowMs)) this.#prepares.unshift({ work, request })
       return this.hasWaiting
     }
+    // Commands that are blocked on the changed keys are checked after the release.
     for (const { keys } of request.kind === 'commit' ? request.commit.effects : [])
-      for (const { key, isSilent } of keys) if (!isSilent) programs.onKeyChanged(key)
+      for (const { key, isSilent } of keys) if (!isSilent) programs.waiters.changed(0, key)
     if (machine.owns(work.bucket)) respond(work, { kind: 'acknowledged' })
     else work.settle(failed('misrouted', MOVED))
     const hasWork = this.hasWaiting || this.#queue.isBusy

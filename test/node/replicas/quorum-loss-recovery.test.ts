@@ -21,7 +21,6 @@ import { emptyPartition } from '../../../src/node/persistence/boot.js'
 import type { PartitionBoot } from '../../../src/node/persistence/boot.js'
 import { BucketDoubleBuffer } from '../../../src/node/persistence/bucket-double-buffer.js'
 import { ReplicaSet } from '../../../src/node/replicas/replica-set.js'
-import { defaultTuning } from '../../../src/ports/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { expect, suite } from '../../harness.js'
 import { diskEffects } from '../disk-effects.js'
@@ -111,6 +110,7 @@ class ReplicaSetFixture {
     this.#commit = commit
     this.replicas = new ReplicaSet(
       fakeContext({
+        boot: { node: { promiseMs: 0 } },
         commit,
         disk,
         effects,
@@ -119,7 +119,6 @@ class ReplicaSetFixture {
         events: owner
       }),
       owner,
-      { tuning: defaultTuning, promisedMs: 0 },
       new Prng('recovered groups')
     )
     start()

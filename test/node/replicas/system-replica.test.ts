@@ -21,7 +21,6 @@ import {
 import { BucketDoubleBuffer } from '../../../src/node/persistence/bucket-double-buffer.js'
 import { emptyPartition } from '../../../src/node/persistence/boot.js'
 import type { PartitionBoot } from '../../../src/node/persistence/boot.js'
-import { defaultTuning } from '../../../src/ports/index.js'
 import { GroupCommit } from '../../../src/node/index.js'
 import type { DiskOperation } from '../../../src/ports/index.js'
 import { ReplicaSet } from '../../../src/node/replicas/replica-set.js'
@@ -88,6 +87,7 @@ function start(map: ClusterMap, boot: PartitionBoot | undefined) {
   }
   const replicas = new ReplicaSet(
     fakeContext({
+      boot: { node: { promiseMs: 0 } },
       commit,
       disk,
       effects,
@@ -97,7 +97,6 @@ function start(map: ClusterMap, boot: PartitionBoot | undefined) {
       events: owner
     }),
     owner,
-    { tuning: defaultTuning, promisedMs: 0 },
     new Prng('system replica')
   )
   replicas.start(map, SELF, new Map(boot === undefined ? [] : [[SYSTEM_PARTITION, boot]]), 0)

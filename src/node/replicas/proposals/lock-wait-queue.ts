@@ -1,7 +1,7 @@
 import type { LockScope } from '../../../core/kv/index.js'
 import type { Replica } from '../replica/replica.js'
 import type { KvMachine } from '../state-machine/kv-machine.js'
-import { failed, type PendingRead, type PendingWrite } from './pending-request.js'
+import { failed, failIfLate, type PendingRead, type PendingWrite } from './pending-request.js'
 import type { TransactionMeter } from './transaction-meter.js'
 
 /** The reason that is given for a request whose keys are locked. */
@@ -82,11 +82,8 @@ export class LockWaitQueue {
 
   expire(nowMs: number): void {
     this.endWaits(nowMs)
-    this.#waiters = this.#waiters.filter(({ work }) => {
-      if (work === undefined || work.deadlineMs > nowMs) return true
-      work.settle(failed('misrouted', LOCKED))
-      return false
-    })
+    const late = failed('misrouted', LOCKED)
+    this.#waiters = this.#waiters.filter(({ work }) => work === undefined || !failIfLate(work, nowMs, late))
   }
 
   /** Keeps new locks away until the partition's buckets change, so that constant locks cannot starve that change. */

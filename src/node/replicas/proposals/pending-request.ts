@@ -1,9 +1,8 @@
 import type { Bucket, Generation, MemberId, PartitionId, PeerId, Revision } from '../../../base/index.js'
-import { DecodeError } from '../../../base/index.js'
 import type { CommandResult, KvFailureCode, LoggedWrite, Query, QueryResult } from '../../../../protocols/kv/index.js'
 import { parseRecordKey } from '../../../core/kv/index.js'
 import type { Host } from '../../../core/redis/index.js'
-import { DiskError, readableKey } from '../../../ports/index.js'
+import { isReadError, readableKey } from '../../../ports/index.js'
 import type { TimeEstimate } from '../../../ports/index.js'
 import type { KvMachine } from '../state-machine/kv-machine.js'
 import type { Replica } from '../replica/replica.js'
@@ -110,6 +109,13 @@ export function failed(
   return { kind: 'failed', code, master, reason }
 }
 
+/** Settles a request with `response` if its deadline has passed. Returns whether it has. */
+export function failIfLate(work: PendingRead | PendingWrite, nowMs: number, response: RequestResult): boolean {
+  const isLate = work.deadlineMs <= nowMs
+  if (isLate) work.settle(response)
+  return isLate
+}
+
 /** Builds a `not_master` failure. The client sees its reason if the deadline passes before there is a master. */
 export function notMaster(master: MemberId | undefined): RequestResult {
   return failed(
@@ -139,7 +145,7 @@ export function awaitRepair(
   replica: Replica,
   again: () => void
 ): void {
-  if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
+  if (!isReadError(error)) throw error
   if (!(error instanceof UnreadableRecord)) {
     work.settle(failed('storage_failed', error.message))
     replica.readFailed(error.message)

@@ -5,12 +5,13 @@ import { typeOfTag, withExpiry } from '../../../../protocols/kv/index.js'
 import type { BackgroundThrottle } from './background-throttle.js'
 import { ExpiryReadBarrier } from './expiry-read-barrier.js'
 import { LOCKED } from './lock-wait-queue.js'
-import { awaitRepair, failed, MOVED } from './pending-request.js'
+import { awaitRepair, failed, failIfLate, MOVED } from './pending-request.js'
 import type { PendingRead, ReadableReplica, ReadMoment } from './pending-request.js'
 import type { LongProgram } from './programs/long-program-runner.js'
 import type { ProgramLimits, ProgramQueue } from './programs/program-queue.js'
 import type { ProposingQueue } from './write-admission.js'
 
+const NO_READ_INDEX = failed('read_timeout', 'the master confirmed no read index in time')
 const NO_STATE = 'this replica is being installed or has stopped'
 
 /**
@@ -233,11 +234,7 @@ export class ReadQueue {
         this.readRejected(pending.id, 'this replica does not keep up')
         continue
       }
-      pending.reads = pending.reads.filter((work) => {
-        if (work.deadlineMs > nowMs) return true
-        work.settle(failed('read_timeout', 'the master confirmed no read index in time'))
-        return false
-      })
+      pending.reads = pending.reads.filter((work) => !failIfLate(work, nowMs, NO_READ_INDEX))
       if (pending.reads.length === 0) this.#takeReads(pending.id)
     }
   }

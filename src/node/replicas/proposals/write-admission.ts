@@ -1,5 +1,4 @@
 import type { Bucket } from '../../../base/index.js'
-import { DecodeError } from '../../../base/index.js'
 import { IDEMPOTENCY_BYTES_MAX, isWriteLocked, limitFactorOf, locateKey, valueBytesOf } from '../../../core/kv/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import {
@@ -11,7 +10,7 @@ import {
   writeValueBytes
 } from '../../../../protocols/kv/index.js'
 import type { CommandResult, KvFailureCode, Transaction } from '../../../../protocols/kv/index.js'
-import { DiskError, type FreeSpace } from '../../../ports/index.js'
+import { isReadError, type FreeSpace } from '../../../ports/index.js'
 import type { ProposalTracker } from './proposal-tracker.js'
 import { IdempotencyReserve } from './idempotency-reserve.js'
 import type { KvMachine } from '../state-machine/kv-machine.js'
@@ -81,6 +80,7 @@ export const NO_TIME = reject(
   "the master does not know the time yet: too few members' clocks are known and agree; see gokeydb check"
 )
 export const SHORT_OF_MEMORY = reject('overloaded', 'the master is short of memory, and takes only a few large values')
+const NO_RESERVE = reject('overloaded', 'the partition keeps as many idempotency keys of this client as it can')
 const WAIT_FOR_LOCK: Admission = { kind: 'locked' }
 const WAIT_FOR_READS: Admission = { kind: 'wait', reason: 'unapplied transactions touch many large values' }
 const WAIT_FOR_MERGE: Admission = { kind: 'wait', reason: 'an unapplied merge may add the buckets of its keys' }
@@ -174,11 +174,6 @@ export class WriteAdmission {
     return this.#unappliedReadBytes >= UNAPPLIED_READ_BYTES_MAX || this.#queue.replica.holdsWrites(nowMs)
   }
 
-  /** The multiplier for this partition's limits on idempotency records. */
-  get limitFactor(): number {
-    return limitFactorOf(this.#queue.machine.counts)
-  }
-
   get #unappliedReadBytes(): number {
     return this.#queue.replica.group.appliedIndex < this.#reading.index ? this.#reading.bytes : 0
   }
@@ -231,11 +226,7 @@ export class WriteAdmission {
       if (entry.stamp === undefined) return NO_TIME
     }
     if (write.op === 'transaction' && !this.#fitsReserve(work, write.transaction, stored, nowMs))
-      return this.#rejectIfNew(
-        work,
-        'overloaded',
-        'the partition keeps as many idempotency keys of this client as it can'
-      )
+      return this.#findDuplicate(work) ?? NO_RESERVE
 
     entry.readBytes += stored.readBytes
     entry.bytes +=
@@ -321,7 +312,7 @@ export class WriteAdmission {
       }
       for (const { key } of checks) read(key, false)
     } catch (error) {
-      if (!isDamage(error)) throw error // damage is dealt with when the entry is applied
+      if (!isReadError(error)) throw error // damage is dealt with when the entry is applied
     }
     return stored
   }
@@ -335,8 +326,9 @@ export class WriteAdmission {
     const { client } = work
     if (client === undefined) return true
     const { appliedIndex, lastIndex } = this.#queue.replica.group
-    const bytesMax = IDEMPOTENCY_BYTES_MAX * this.limitFactor
-    const log = { storedBytes: this.#queue.machine.counts.idempotencyBytes, bytesMax, appliedIndex, lastIndex }
+    const { counts } = this.#queue.machine
+    const bytesMax = IDEMPOTENCY_BYTES_MAX * limitFactorOf(counts)
+    const log = { storedBytes: counts.idempotencyBytes, bytesMax, appliedIndex, lastIndex }
     this.#reserve ??= new IdempotencyReserve()
     return this.#reserve.admits(client, transaction, keptBytes, log, nowMs)
   }
@@ -349,7 +341,7 @@ export class WriteAdmission {
         this.#queue.machine.idempotencyRecord(bucket, transaction) !== undefined
       )
     } catch (error) {
-      if (!isDamage(error)) throw error
+      if (!isReadError(error)) throw error
       return false
     }
   }
@@ -357,7 +349,8 @@ export class WriteAdmission {
   /** Whether a write has to be rejected on a full disk because its idempotency record would take up space. */
   #needsSpaceForKey(work: PendingWrite): boolean {
     const { bucket, operation } = work
-    const areSlotsFull = this.#queue.machine.counts.idempotencyBytes >= FULL_DISK_SLOT_BYTES_MAX * this.limitFactor
+    const { counts } = this.#queue.machine
+    const areSlotsFull = counts.idempotencyBytes >= FULL_DISK_SLOT_BYTES_MAX * limitFactorOf(counts)
     if (operation.op === 'block') return hasSlot(operation.block) && areSlotsFull
     if (operation.op !== 'transaction' || !hasIdempotencyKey(operation) || this.#shrinksState(work)) return false
     const { transaction } = operation
@@ -365,21 +358,14 @@ export class WriteAdmission {
     return areSlotsFull && !this.#reusesSlot(bucket, transaction)
   }
 
-  /**
-   * Rejects a write unless it is a retry. A retry must get the result stored under its idempotency key, even if the log
-   * takes no new writes.
-   */
-  #rejectIfNew(work: PendingWrite, code: KvFailureCode, reason: string): Admission {
-    return this.#findDuplicate(work) ?? reject(code, reason)
-  }
-
+  /** A retry must get the result stored under its idempotency key, even if the log takes no new writes. */
   #findDuplicate({ bucket, operation }: PendingWrite): Admission | undefined {
     try {
       const write = repeatableOf(operation)
       const result = write === undefined ? undefined : this.#queue.machine.firstResult(bucket, write)
       if (result !== undefined) return { kind: 'repeat', result }
     } catch (error) {
-      if (!isDamage(error)) throw error
+      if (!isReadError(error)) throw error
     }
     return undefined
   }
@@ -406,7 +392,7 @@ export class WriteAdmission {
         machine.owns(keyBucket) && machine.read(keyBucket, key, database) !== undefined
       return !needsFreeSpace(operation) && operations.some(({ op, key }) => definitionOf(op).isWrite && exists(key))
     } catch (error) {
-      if (!isDamage(error)) throw error
+      if (!isReadError(error)) throw error
       return error instanceof UnreadableRecord
     }
   }
@@ -423,10 +409,8 @@ export class WriteAdmission {
       else this.#queue.machine.prepare(bucket, operation)
       return undefined
     } catch (error) {
-      if (!isDamage(error)) throw error
+      if (!isReadError(error)) throw error
       return error
     }
   }
 }
-
-const isDamage = (error: unknown): error is Error => error instanceof DiskError || error instanceof DecodeError

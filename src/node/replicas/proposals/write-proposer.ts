@@ -3,9 +3,10 @@ import { toLongLivedBytes } from '../../../base/index.js'
 import { blockKeyCount, createCommand, encodeCommandEntry } from '../../../../protocols/kv/index.js'
 import type { Command, CommandEntry } from '../../../../protocols/kv/index.js'
 import { ProposalTracker } from './proposal-tracker.js'
-import { awaitRepair, failed, notMaster } from './pending-request.js'
+import { awaitRepair, failed, failIfLate, notMaster } from './pending-request.js'
 import type { PendingWrite, RequestResult } from './pending-request.js'
 import type { Stamp } from './partition-clock.js'
+import { isDrained } from './programs/long-program-runner.js'
 import { ProgramQueue } from './programs/program-queue.js'
 import type { ProgramLimits, ProgramProposer } from './programs/program-queue.js'
 import type { BackgroundThrottle } from './background-throttle.js'
@@ -37,6 +38,9 @@ type WritingQueue = ProposingQueue & {
 
 const isTimestamp = ({ operation }: PendingWrite): boolean => operation.op === 'time'
 
+const THROTTLED_TOO_LONG = failed('overloaded', 'blocks get only the time that other clients leave')
+const HELD_TOO_LONG =
+  'a leadership transfer was in progress, or writes waited for a slave that catches up or for earlier commands'
 const FORGOTTEN = 'the partition has forgotten the writes of that time'
 
 /**
@@ -47,8 +51,7 @@ export class WriteProposer implements ProgramProposer {
   readonly programs: ProgramQueue
   readonly #queue: WritingQueue
   readonly admission: WriteAdmission
-  readonly #throttle: ProgramLimits['programThrottle']
-  readonly #longPrograms: ProgramLimits['longPrograms']
+  readonly #limits: ProgramLimits
   #writes: PendingWrite[] = []
   /** Blocks wait here until the background throttle releases them into `#writes`. */
   #blocks: PendingWrite[] = []
@@ -65,8 +68,7 @@ export class WriteProposer implements ProgramProposer {
     this.#queue = queue
     this.admission = new WriteAdmission(queue, limits, this.proposed)
     this.programs = new ProgramQueue(queue, limits, this)
-    this.#throttle = limits.programThrottle
-    this.#longPrograms = limits.longPrograms
+    this.#limits = limits
   }
 
   /** The number of writes that `submit` would propose. */
@@ -94,7 +96,7 @@ export class WriteProposer implements ProgramProposer {
    */
   get isDraining(): boolean {
     const { programs } = this
-    return programs.dueCount > 0 && (!programs.isDrained || this.#queue.replica.group.isTransferringLeadership)
+    return programs.dueCount > 0 && (!isDrained(this.#queue) || this.#queue.replica.group.isTransferringLeadership)
   }
 
   add(work: PendingWrite): void {
@@ -157,7 +159,7 @@ export class WriteProposer implements ProgramProposer {
     if (this.programs.hasLongProgram) return
     if (this.programs.dueCount > 0 && replica.isMaster) {
       if (this.holdsWrites(nowMs)) return
-      if (this.#throttle.left > 0) this.programs.run(nowMs)
+      if (this.#limits.programThrottle.left > 0) this.programs.run(nowMs)
     }
     if (this.#writes.length === 0) return
     if (!replica.isMaster) {
@@ -173,7 +175,7 @@ export class WriteProposer implements ProgramProposer {
   /** While a long program holds back the writes, proposes the timestamps among them, because reads wait for those. */
   submitTimestamps(nowMs: number): void {
     if (!this.#writes.some(isTimestamp)) return
-    this.#longPrograms.logTime(this.#queue, () => {
+    this.#limits.longPrograms.logTime(this.#queue, () => {
       const others = this.#writes.filter((work) => !isTimestamp(work))
       this.#writes = this.#writes.filter(isTimestamp)
       this.#proposeSome(nowMs)
@@ -195,7 +197,7 @@ export class WriteProposer implements ProgramProposer {
       if (taken.length === ENTRY_COMMANDS_MAX || entry.bytes >= ENTRY_BYTES_MAX) break
       const known = origins.get(work.peer)
       if (known !== undefined && known.generation !== work.generation) break
-      if (this.programs.delays(work)) break
+      if (this.programs.waiters.delays(work)) break
       const admission = this.admission.decide(work, entry, nowMs)
       if (admission.kind === 'wait') break
       used++
@@ -266,11 +268,8 @@ export class WriteProposer implements ProgramProposer {
    * cluster's time may have become unknown since
    */
   #encode(origins: CommandEntry['origins'], needed: Stamp | undefined, nowMs: number): Uint8Array {
-    const {
-      replica: { group },
-      machine,
-      clock
-    } = this.#queue
+    const { machine, clock } = this.#queue
+    const { group } = this.#queue.replica
     if (needed !== undefined) this.#timedIndex = group.lastIndex + 1
     const isStamped = machine.counts.expiryBytes > 0 || group.appliedIndex < this.#timedIndex
     const entry = isStamped ? { origins, ...(needed ?? clock.stamp(machine.counts.timeMs, nowMs)) } : { origins }
@@ -283,24 +282,10 @@ export class WriteProposer implements ProgramProposer {
 
   /** Fails the writes whose deadline has passed before they got into the log. */
   expireWaiting(nowMs: number): void {
-    this.#blocks = this.#blocks.filter((work) => {
-      if (work.deadlineMs > nowMs) return true
-      work.settle(failed('overloaded', 'blocks get only the time that other clients leave'))
-      return false
-    })
-    const late = (): RequestResult =>
-      failed(
-        'not_master',
-        'a leadership transfer was in progress, or writes waited for a slave that catches up or for earlier commands',
-        this.#queue.replica.master
-      )
+    const late = failed('not_master', HELD_TOO_LONG, this.#queue.replica.master)
+    this.#blocks = this.#blocks.filter((work) => !failIfLate(work, nowMs, THROTTLED_TOO_LONG))
     this.programs.expire(nowMs, late)
-    if (this.#writes.length === 0) return
-    this.#writes = this.#writes.filter((work) => {
-      if (work.deadlineMs > nowMs) return true
-      work.settle(late())
-      return false
-    })
+    this.#writes = this.#writes.filter((work) => !failIfLate(work, nowMs, late))
   }
 
   /** Fails the writes in the log whose deadline has passed. */

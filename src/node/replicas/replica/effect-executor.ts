@@ -1,8 +1,7 @@
-import { DecodeError } from '../../../base/index.js'
 import type { BatchNumber, LogIndex, Term } from '../../../base/index.js'
 import type { GroupEffects, ReplicationGroup } from '../../../core/replication/index.js'
 import type { LogEntry } from '../../../../protocols/replication/index.js'
-import { DiskError } from '../../../ports/index.js'
+import { isReadError } from '../../../ports/index.js'
 import type { AppliedPosition } from '../state-machine/machine.js'
 import { UnreadableRecord } from '../state-machine/stored-values.js'
 import { UndecodableEntry } from '../state-machine/undecodable-entry.js'
@@ -110,7 +109,7 @@ export class EffectExecutor {
       const { lifecycle } = this.#replica
       if (error instanceof UndecodableEntry) lifecycle.stopBefore(error)
       else if (error instanceof UnreadableRecord) lifecycle.stopAt(error)
-      else if (error instanceof DiskError || error instanceof DecodeError) lifecycle.failState(error.message)
+      else if (isReadError(error)) lifecycle.failState(error.message)
       else throw error
     }
   }

@@ -1,10 +1,9 @@
 import { toLogIndex } from '../../../base/index.js'
-import type { LogIndex, MemberId } from '../../../base/index.js'
+import type { LogIndex } from '../../../base/index.js'
 import type { ReplicationGroup } from '../../../core/replication/index.js'
 import type { RaftLogStore } from '../../persistence/raft-log-store.js'
 import type { LogBudget } from './log-budget.js'
 import { LogThrottle } from './log-throttle.js'
-import type { SnapshotProgress } from './log-throttle.js'
 
 /**
  * Each log has a share of the node's log budget. While a slave receives a snapshot, the master's log may grow to this
@@ -24,7 +23,7 @@ const URGENT_LOG_FACTOR = 2
 export class LogRetention {
   readonly #budget: LogBudget
   readonly #records: RaftLogStore
-  readonly #throttle: LogThrottle
+  readonly throttle: LogThrottle
   /**
    * The most bytes of log that are kept for lagging slaves. Undefined if no responsive slave needs more than the log
    * keeps anyway.
@@ -34,7 +33,7 @@ export class LogRetention {
   constructor(budget: LogBudget, records: RaftLogStore) {
     this.#budget = budget
     this.#records = records
-    this.#throttle = new LogThrottle(budget.slaveProgressMs)
+    this.throttle = new LogThrottle(budget.slaveProgressMs)
   }
 
   /**
@@ -53,36 +52,18 @@ export class LogRetention {
     return this.#records.bytes > SNAPSHOT_LOG_FACTOR * this.#budget.shareBytes && this.#budget.exceedsMemory
   }
 
-  /** To be called when clients' writes have been appended to the log. */
-  proposed(): void {
-    this.#throttle.proposed()
-  }
-
   /** Whether clients' next writes have to wait for slaves that are catching up. */
   holdsWrites(group: Pick<ReplicationGroup, 'neededIndex' | 'neededBy'>, nowMs: number): boolean {
     const bytesMax = this.#neededBytesMax
     if (bytesMax === undefined) {
-      this.#throttle.lagEnded()
+      this.throttle.lagEnded()
       return false
     }
     const { neededIndex, neededBy: slave } = group
     return (
       slave !== undefined &&
-      this.#throttle.holds({ bytes: this.#records.bytesAfter(neededIndex), bytesMax, neededIndex, slave }, nowMs)
+      this.throttle.holds({ bytes: this.#records.bytesAfter(neededIndex), bytesMax, neededIndex, slave }, nowMs)
     )
-  }
-
-  /**
-   * Records that a snapshot of about `sizeBytes` bytes begins.
-   * @returns an object in which the caller counts the bytes sent, or undefined if a snapshot is already being sent to
-   * this slave
-   */
-  beginSnapshot(to: MemberId, sizeBytes: number): SnapshotProgress | undefined {
-    return this.#throttle.begin(to, sizeBytes)
-  }
-
-  endSnapshot(to: MemberId): void {
-    this.#throttle.end(to)
   }
 
   /**

@@ -1,9 +1,9 @@
-import { assert, DecodeError, toLogIndex } from '../../../base/index.js'
+import { assert, toLogIndex } from '../../../base/index.js'
 import type { LogIndex, MemberId } from '../../../base/index.js'
 import { DamagedReplica, type ReplicationGroup } from '../../../core/replication/index.js'
 import type { HardState, LogEntry } from '../../../../protocols/replication/index.js'
 import type { SnapshotHeader } from '../../../../protocols/snapshot/index.js'
-import { DiskError } from '../../../ports/index.js'
+import { isReadError } from '../../../ports/index.js'
 import type { DamagedBoot } from '../../persistence/partition-boot.js'
 import type { UnreadableRecord } from '../state-machine/stored-values.js'
 import type { UndecodableEntry } from '../state-machine/undecodable-entry.js'
@@ -213,7 +213,7 @@ export class ReplicaLifecycle {
     try {
       appliedIndex = this.#replica.machine.reread()
     } catch (error) {
-      if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
+      if (!isReadError(error)) throw error
       return
     }
     if (appliedIndex < this.#replica.writer.durableApplied) return // the disk has lost a newer state that was durable

@@ -192,7 +192,7 @@ export class Replica implements ReplicaCore {
 
   propose(kind: EntryKind, payload: Uint8Array, mayLag = false): ReturnType<ReplicationGroup['propose']> {
     assert(this.failure === undefined, 'a stopped replica proposes nothing')
-    this.retention.proposed()
+    this.retention.throttle.proposed()
     let proposal = this.executor.touch().propose(kind, payload, mayLag)
     // If the proposal exceeded the default limit on uncommitted bytes, retry with a limit scaled by the partition's
     // bucket count. Trying the default first saves most writes the lookup of `machine.slice`.
@@ -248,11 +248,6 @@ export class Replica implements ReplicaCore {
     this.writer.storeAll()
   }
 
-  /** Sets the preferred master: the voter to which mastership returns once it is reachable and has caught up. */
-  prefer(member: MemberId | undefined): void {
-    this.executor.touch().setPreferred(member)
-  }
-
   /**
    * Transfers leadership to `to`, or returns false if that is impossible. A stopping node passes undefined, to pick the
    * most up-to-date voter.
@@ -269,10 +264,7 @@ export class Replica implements ReplicaCore {
     for (const { to, message } of phase.responder.queryRemoval(members)) this.#parts.events.sendToMember(to, message)
   }
 
-  /**
-   * Requests one Raft read index for a group of reads, identified by `id`. The listener's `readReady` is called with
-   * that id once they can be served.
-   */
+  /** Requests one Raft read index for a group of reads. The listener's `readReady` gets `id` once they are ready. */
   read(id: number, nowMs: number): void {
     this.executor.touch().read(id, nowMs)
   }
@@ -283,7 +275,7 @@ export class Replica implements ReplicaCore {
   }
 
   snapshotSent(to: MemberId, ok: boolean, nowMs: number): void {
-    this.retention.endSnapshot(to)
+    this.retention.throttle.end(to)
     this.input()?.onSnapshotSent(to, ok, nowMs)
   }
 

@@ -1,4 +1,4 @@
-import { DecodeError, keyText, toRevision } from '../../../../base/index.js'
+import { keyText, toRevision } from '../../../../base/index.js'
 import type { Bucket, Generation, PeerId } from '../../../../base/index.js'
 import {
   Keyspace,
@@ -17,7 +17,7 @@ import {
   idempotencyEffectsBytes
 } from '../../../../../protocols/kv/index.js'
 import type { Command, Effects, OriginCommands, Program, ProgramOutput } from '../../../../../protocols/kv/index.js'
-import { DiskError } from '../../../../ports/index.js'
+import { isReadError } from '../../../../ports/index.js'
 import type { FreeSpace } from '../../../../ports/index.js'
 import { runBlock } from './collection-blocks.js'
 import type { KvMachine } from '../../state-machine/kv-machine.js'
@@ -43,8 +43,7 @@ const PROGRAM_OVERHEAD_BYTES = 256
  * Whether running Redis commands has thrown `error` because a record could not be read or the current time is unknown,
  * and not because of a bug.
  */
-export const isMissingInput = (error: unknown): boolean =>
-  error instanceof DiskError || error instanceof DecodeError || error instanceof UnknownTimeError
+export const isMissingInput = (error: unknown): boolean => isReadError(error) || error instanceof UnknownTimeError
 
 interface ExecutedProgram {
   readonly work: PendingWrite

@@ -1,4 +1,4 @@
-import { DecodeError, toLongLivedBytes } from '../../../../base/index.js'
+import { toLongLivedBytes } from '../../../../base/index.js'
 import { bucketOf } from '../../../../core/placement/index.js'
 import { UnknownTimeError } from '../../../../core/redis/index.js'
 import type { JobResult } from '../../../../core/redis/index.js'
@@ -9,12 +9,11 @@ import {
   VALUE_SIZE_BYTES_MAX
 } from '../../../../../protocols/kv/index.js'
 import type { Program, WaitQuery } from '../../../../../protocols/kv/index.js'
-import { DiskError } from '../../../../ports/index.js'
+import { isReadError } from '../../../../ports/index.js'
 import type { FreeSpace } from '../../../../ports/index.js'
-import { isDrained } from './long-program-runner.js'
 import type { LongProgram, LongProgramRunner } from './long-program-runner.js'
 import type { ProposalTracker } from '../proposal-tracker.js'
-import { CANCELLED, failed, MOVED, notMaster } from '../pending-request.js'
+import { CANCELLED, failed, failIfLate, MOVED, notMaster } from '../pending-request.js'
 import type { PendingRead, PendingWrite, QueueServices, RequestResult } from '../pending-request.js'
 import type { ProgramThrottle } from './program-throttle.js'
 import {
@@ -23,10 +22,9 @@ import {
   isApart,
   isScopeLocked,
   READY,
-  waitScopeOf,
-  type ScopeSet
+  waitScopeOf
 } from './blocked-command-table.js'
-import type { WaitScope } from './blocked-command-table.js'
+import type { ScopeSet, WaitScope } from './blocked-command-table.js'
 import { isMissingInput, ProgramBatch } from './program-batch.js'
 import { ADMIT, LOG_FULL, NO_FREE_SPACE, NO_TIME, reject, SHORT_OF_MEMORY } from '../write-admission.js'
 import type { Admission, ProposingQueue, WriteAdmission, WriteLimits } from '../write-admission.js'
@@ -53,7 +51,6 @@ const CHAIN_LENGTH_MAX = 8
 const LAST_GROWTH_BYTES_MAX = 1024 * 1024
 
 const NO_SCOPES: ReadonlySet<WaitScope> = new Set()
-const isUnreadable = (error: unknown): error is Error => error instanceof DiskError || error instanceof DecodeError
 const programOf = ({ operation }: PendingWrite): Program => (operation as { readonly program: Program }).program
 
 /**
@@ -86,7 +83,7 @@ export class ProgramQueue {
   readonly #queue: ProposingQueue
   readonly #limits: ProgramLimits
   readonly #proposer: ProgramProposer
-  readonly #waiters: BlockedCommandTable
+  readonly waiters: BlockedCommandTable
   #programs: PendingWrite[] = []
   /** Read-only programs that wait for the worker thread. They alternate with program batches. */
   #longReads: LongProgram[] = []
@@ -117,22 +114,17 @@ export class ProgramQueue {
     this.#queue = queue
     this.#limits = limits
     this.#proposer = proposer
-    this.#waiters = new BlockedCommandTable(queue.machine)
+    this.waiters = new BlockedCommandTable(queue.machine)
   }
 
   /** The programs and blocked commands that wait here. */
   get count(): number {
-    return this.#programs.length + this.#waiters.count + this.#longReads.length + Number(this.hasLongProgram)
+    return this.#programs.length + this.waiters.count + this.#longReads.length + Number(this.hasLongProgram)
   }
 
   /** Whether a program runs in the worker thread, or is about to. Nothing should be proposed meanwhile. */
   get hasLongProgram(): boolean {
     return this.#limits.longPrograms.has(this.#queue)
-  }
-
-  /** Whether the replica has applied its whole log. Only then may a batch of programs run. */
-  get isDrained(): boolean {
-    return isDrained(this.#queue)
   }
 
   /**
@@ -144,7 +136,7 @@ export class ProgramQueue {
     const later = [this.#mastership.gathersUntilMs, this.#limits.programThrottle.pausedUntilMs].filter(
       (ms) => ms > nowMs
     )
-    return Math.min(this.#waiters.nextDeadlineMs, this.#waiters.nextGroupCheckMs, ...later)
+    return Math.min(this.waiters.nextDeadlineMs, this.waiters.nextGroupCheckMs, ...later)
   }
 
   /**
@@ -157,12 +149,12 @@ export class ProgramQueue {
     if (nowMs < this.#limits.programThrottle.pausedUntilMs) return 0
     const held = this.#heldScopes
     const wakeCount = Number(
-      this.#waiters.count > 0 && this.#waiters.isDue(held, nowMs >= this.#mastership.gathersUntilMs)
+      this.waiters.count > 0 && this.waiters.isDue(held, nowMs >= this.#mastership.gathersUntilMs)
     )
     if (held === NO_SCOPES) return this.#programs.length + this.#longReads.length + wakeCount
     const { revision } = this.#queue.machine
     const due = this.#programs.filter(
-      (work) => !held.has(this.#waiters.scopeOf(work)) && !this.#mayExceedLimit(work, revision)
+      (work) => !held.has(this.waiters.scopeOf(work)) && !this.#mayExceedLimit(work, revision)
     )
     return due.length + Number(this.#findLongRead() >= 0) + wakeCount
   }
@@ -170,7 +162,7 @@ export class ProgramQueue {
   /** The scopes whose programs have to wait: for a blocked command's claim, or for the partition's lock. */
   get #heldScopes(): ScopeSet {
     const { machine } = this.#queue
-    const offered = this.#waiters.count === 0 ? NO_SCOPES : this.#waiters.heldScopes
+    const offered = this.waiters.count === 0 ? NO_SCOPES : this.waiters.heldScopes
     if (machine.counts.lock === undefined) return offered.size === 0 ? NO_SCOPES : offered
     return { has: (scope) => offered.has(scope) || isScopeLocked(machine, scope) }
   }
@@ -187,11 +179,6 @@ export class ProgramQueue {
     return this.#longReads.findIndex(
       ({ program: { bucket, database } }) => !isScopeLocked(machine, waitScopeOf(machine, bucket, database))
     )
-  }
-
-  /** Notes that a commit changes a key of database 0, so that its blocked commands are checked after the release. */
-  onKeyChanged(key: Uint8Array): void {
-    this.#waiters.changed(0, key)
   }
 
   /**
@@ -213,19 +200,11 @@ export class ProgramQueue {
 
   add(work: PendingWrite): void {
     const { ticket } = programOf(work)
-    if (ticket === undefined || !this.#waiters.claim(work, ticket)) this.#programs.push(work)
+    if (ticket === undefined || !this.waiters.claim(work, ticket)) this.#programs.push(work)
   }
 
   addLongRead(read: LongProgram): void {
     this.#longReads.push(read)
-  }
-
-  /**
-   * Whether a write has to wait because a blocked command, such as `BLPOP`, was woken to take an element from the same
-   * key and has not done so yet. See `BlockedCommandTable.delays`.
-   */
-  delays(work: PendingWrite): boolean {
-    return this.#waiters.delays(work)
   }
 
   /**
@@ -237,9 +216,9 @@ export class ProgramQueue {
     if (!replica.isMaster) return work.settle(notMaster(replica.master))
     if (!machine.owns(work.bucket)) return work.settle(failed('misrouted', MOVED))
     this.checkMastership(nowMs)
-    this.#waiters.withdraw(query)
+    this.waiters.withdraw(query)
     if (query.keys.length === 0 || isApart(machine, work.bucket, query) || this.#needsNoWait(query)) work.settle(READY)
-    else this.#waiters.add(work, query)
+    else this.waiters.add(work, query)
   }
 
   /**
@@ -257,7 +236,7 @@ export class ProgramQueue {
       }
       return false
     } catch (error) {
-      if (isUnreadable(error)) return true
+      if (isReadError(error)) return true
       throw error
     }
   }
@@ -282,7 +261,7 @@ export class ProgramQueue {
     const reroutesAll = hasAllBuckets !== this.#mastership.hasAllBuckets || machine.sealed !== undefined
     this.#mastership = { term, sliceVersion: machine.sliceVersion, hasAllBuckets, gathersUntilMs: nowMs + GATHER_MS }
     this.#leastSizeBytes = Infinity
-    this.#waiters.reject(
+    this.waiters.reject(
       (scope) => reroutesAll || !(hasAllBuckets || machine.owns(bucketOfScope(scope))),
       failed('misrouted', MOVED)
     )
@@ -297,8 +276,8 @@ export class ProgramQueue {
     const { replica } = this.#queue
     if (!replica.isMaster) return this.settleAll(notMaster(replica.master))
     this.checkMastership(nowMs)
-    this.#waiters.expire(nowMs, timedOut)
-    this.#waiters.checkGroups(nowMs, isUnreadable)
+    this.waiters.expire(nowMs, timedOut)
+    this.waiters.checkGroups(nowMs, isReadError)
     if (this.#queue.machine.counts.lock !== undefined) this.#measureLockWaits()
     // Do not let event loop lag trigger a leadership transfer while a long program runs. The program would only start
     // again at the new master, and cause the same lag there.
@@ -308,18 +287,14 @@ export class ProgramQueue {
   #measureLockWaits(): void {
     const { machine, locks } = this.#queue
     for (const work of this.#programs)
-      if (isScopeLocked(machine, this.#waiters.scopeOf(work)) || this.#mayExceedLimit(work, machine.revision))
+      if (isScopeLocked(machine, this.waiters.scopeOf(work)) || this.#mayExceedLimit(work, machine.revision))
         locks.beginWait(work)
   }
 
-  /** Fails the queued programs whose deadline has passed. `callback` creates the failure response. */
-  expire(nowMs: number, callback: () => RequestResult): void {
-    const keepOrFail = (work: PendingRead | PendingWrite): boolean => {
-      if (work.deadlineMs <= nowMs) work.settle(callback())
-      return work.deadlineMs > nowMs
-    }
-    if (this.#programs.length > 0) this.#programs = this.#programs.filter(keepOrFail)
-    if (this.#longReads.length > 0) this.#longReads = this.#longReads.filter(({ work }) => keepOrFail(work))
+  /** Fails the queued programs whose deadline has passed. */
+  expire(nowMs: number, response: RequestResult): void {
+    this.#programs = this.#programs.filter((work) => !failIfLate(work, nowMs, response))
+    this.#longReads = this.#longReads.filter(({ work }) => !failIfLate(work, nowMs, response))
   }
 
   settleAll(response: RequestResult): void {
@@ -327,7 +302,7 @@ export class ProgramQueue {
     this.#limits.longPrograms.reject(this.#queue, response)
     for (const { work } of this.#longReads.splice(0)) work.settle(response)
     for (const work of this.#programs.splice(0)) work.settle(response)
-    this.#waiters.reject(() => true, response)
+    this.waiters.reject(() => true, response)
   }
 
   /**
@@ -348,15 +323,15 @@ export class ProgramQueue {
   #beginBatch(nowMs: number): ProgramBatch {
     const { machine, clock } = this.#queue
     const stamp = clock.stamp(machine.counts.timeMs, nowMs)
-    return new ProgramBatch(machine, this.#limits, stamp, this.freeSpace(), this.#waiters, (work) =>
+    return new ProgramBatch(machine, this.#limits, stamp, this.freeSpace(), this.waiters, (work) =>
       this.#proposer.admission.takeReserve(work, nowMs)
     )
   }
 
   #runBatch(nowMs: number): void {
     const { programThrottle } = this.#limits
-    if (this.#waiters.count > 0) this.checkMastership(nowMs)
-    const waiters = this.#waiters
+    if (this.waiters.count > 0) this.checkMastership(nowMs)
+    const waiters = this.waiters
     const batch = this.#beginBatch(nowMs)
     const held = this.#heldScopes
     const waiting = [...waiters.takeClaims(held), ...this.#programs]
@@ -392,7 +367,7 @@ export class ProgramQueue {
 
   /** Lets the blocking commands that have popped nothing in this batch keep their positions in the wait queues. */
   #requeueClaims(batch: ProgramBatch, nowMs: number): void {
-    const waiters = this.#waiters
+    const waiters = this.waiters
     for (const work of batch.unserved) waiters.foundNothing(work)
     for (const work of batch.lateClaims)
       waiters.renewOffer(work, programOf(work).ticket!, () => this.#proposer.proposed.has(work), nowMs)
@@ -415,7 +390,7 @@ export class ProgramQueue {
         }
       },
       onReadError: (error) => {
-        if (!isUnreadable(error)) throw error
+        if (!isReadError(error)) throw error
         this.#proposer.keepOut(work, { kind: 'unreadable', error })
       }
     })
@@ -424,9 +399,9 @@ export class ProgramQueue {
   #finishLongProgram(batch: ProgramBatch, work: PendingWrite, result: JobResult, nowMs: number): void {
     this.#runOne(batch, work, nowMs, result)
     this.#requeueClaims(batch, nowMs)
-    if (this.#waiters.count === 0) return this.#propose(batch, NO_SCOPES)
+    if (this.waiters.count === 0) return this.#propose(batch, NO_SCOPES)
     // Pushed elements can be counted only once applied, so the next batch wakes the commands that are blocked on them.
-    this.#unofferedScope = this.#waiters.scopeOf(work)
+    this.#unofferedScope = this.waiters.scopeOf(work)
     this.#propose(batch, new Set([this.#unofferedScope]))
   }
 
@@ -492,12 +467,12 @@ export class ProgramQueue {
           return false
         }
         for (const { key, isSilent } of changes?.keys ?? [])
-          if (!isSilent && this.#waiters.changed(program.database, key)) wakes = true
+          if (!isSilent && this.waiters.changed(program.database, key)) wakes = true
         if (changes === undefined) admission = group.needsFullLog && group.hasFreeSpace ? LOG_FULL : NO_FREE_SPACE
       }
     } catch (error) {
       if (error instanceof UnknownTimeError) admission = NO_TIME
-      else if (isUnreadable(error)) admission = { kind: 'unreadable', error }
+      else if (isReadError(error)) admission = { kind: 'unreadable', error }
       else throw error
     }
     if (admission.kind !== 'admit' && admission.kind !== 'wait') this.#proposer.keepOut(work, admission)
