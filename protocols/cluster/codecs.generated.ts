@@ -325,7 +325,7 @@ export function readInviteProof(reader: Reader): InviteProof {
 export const inviteProofCodec = messageCodec('invite proof', writeInviteProof, readInviteProof)
 
 export function writeHello(writer: Writer, message: Hello): void {
-  assert(message.lineage === undefined || FORMATS.Lineage.test(message.lineage), 'an invalid lineage in hello')
+  assert(FORMATS.Lineage.test(message.lineage), 'an invalid lineage in hello')
   writer.uint(1, message.version)
   assert(Buffer.byteLength(message.clusterName) <= CLUSTER_NAME_SIZE_BYTES_MAX, 'cluster name out of range')
   writer.string(2, message.clusterName)
@@ -350,16 +350,14 @@ export function writeHello(writer: Writer, message: Hello): void {
   writer.uint(8, message.epoch)
   writer.uint(9, message.durableBatch)
   writer.uint(10, message.heardBatch)
-  if (message.lineage !== undefined) writer.uint(11, message.lineage.length)
-  if (message.lineage !== undefined) {
-    assert(message.lineage.marks.length <= LINEAGE_MARK_COUNT_MAX, 'too many lineage in hello')
-    const begun12 = writer.begin(12)
-    for (const item of message.lineage.marks) {
-      assert(item <= LINEAGE_MARK_MAX - 1, 'lineage out of range')
-      writer.varint(item)
-    }
-    writer.end(begun12)
+  writer.uint(11, message.lineage.length)
+  assert(message.lineage.marks.length <= LINEAGE_MARK_COUNT_MAX, 'too many lineage in hello')
+  const begun12 = writer.begin(12)
+  for (const item of message.lineage.marks) {
+    assert(item <= LINEAGE_MARK_MAX - 1, 'lineage out of range')
+    writer.varint(item)
   }
+  writer.end(begun12)
   if (message.knownClusterVersion !== undefined) writer.uint(13, message.knownClusterVersion)
   if (message.requestedMs !== undefined) writer.uint(14, message.requestedMs)
   if (message.invite !== undefined) {
@@ -531,14 +529,9 @@ export function readHello(reader: Reader): Hello {
     }
     seen = markSeen(seen, field)
   }
-  requireFields('hello', seen, 0b11110110110)
-  let lineageGroup: Lineage | undefined
-  if ((seen & 0b1100000000000) !== 0) {
-    requireFields('hello', seen, 0b1100000000000)
-    const item: Lineage = { length: lineageLength, marks: lineage }
-    if (!FORMATS.Lineage.test(item)) throw new DecodeError(`an invalid lineage in hello`)
-    lineageGroup = item
-  }
+  requireFields('hello', seen, 0b1111110110110)
+  const lineageGroup: Lineage = { length: lineageLength, marks: lineage }
+  if (!FORMATS.Lineage.test(lineageGroup)) throw new DecodeError(`an invalid lineage in hello`)
   const message: Mutable<Hello> = {
     kind: 'hello',
     version,
@@ -550,7 +543,8 @@ export function readHello(reader: Reader): Hello {
     http,
     epoch,
     durableBatch,
-    heardBatch
+    heardBatch,
+    lineage: lineageGroup
   }
   if (knownClusterVersion !== undefined) message.knownClusterVersion = knownClusterVersion
   if (requestedMs !== undefined) message.requestedMs = requestedMs
@@ -562,7 +556,6 @@ export function readHello(reader: Reader): Hello {
   if (zone !== undefined) message.zone = zone
   if (preferredZone !== undefined) message.preferredZone = preferredZone
   if (clusterVersionMax !== undefined) message.clusterVersionMax = clusterVersionMax
-  if (lineageGroup !== undefined) message.lineage = lineageGroup
   return message
 }
 

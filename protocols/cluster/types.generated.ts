@@ -92,7 +92,7 @@ export interface Hello {
    * The marks of the sender's disk: random numbers that its processes wrote when they started. They distinguish the
    * disk from copies of it.
    */
-  readonly lineage?: Lineage
+  readonly lineage: Lineage
 }
 
 /**

@@ -1,4 +1,12 @@
-import { DecodeError, toBatchNumber, toEpoch, toGeneration, toNodeName, toPeerId } from '../../src/base/index.js'
+import {
+  noLineage,
+  DecodeError,
+  toBatchNumber,
+  toEpoch,
+  toGeneration,
+  toNodeName,
+  toPeerId
+} from '../../src/base/index.js'
 import type { Multiaddr, PeerId } from '../../src/base/index.js'
 import type { ChannelName } from '../../src/ports/index.js'
 import { decodeClusterFrame, encodeClusterFrames } from '../../protocols/cluster/index.js'
@@ -104,6 +112,7 @@ export class NonMemberPeer {
       epoch: toEpoch(0),
       durableBatch: toBatchNumber(1),
       heardBatch: toBatchNumber(0),
+      lineage: noLineage,
       ...more
     })
   }

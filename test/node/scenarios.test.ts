@@ -189,7 +189,8 @@ suite('a cluster of three complete nodes in virtual time', ({ test }) => {
       http: '',
       epoch: toEpoch(1),
       durableBatch: toBatchNumber(2),
-      heardBatch: toBatchNumber(0)
+      heardBatch: toBatchNumber(0),
+      lineage: { length: 0, marks: [] }
     }
     for (const payload of encodeClusterFrames([late]))
       world.node('b').driver?.input({ kind: 'frame', peer: world.node('c').peer, channel: 'cluster', payload })

@@ -1127,7 +1127,8 @@ export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
         'http',
         'epoch',
         'durableBatch',
-        'heardBatch'
+        'heardBatch',
+        'lineage'
       ]
     }
   ),

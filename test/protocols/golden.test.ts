@@ -107,7 +107,7 @@ suite('the golden bytes', ({ test, after }) => {
   golden('two-phase catalog', lockedHeader, encodeSnapshotFrame, decodeSnapshotFrame)
   for (const message of clusterSamples)
     golden(
-      `cluster ${message.kind}${message.kind === 'hello' && message.lineage !== undefined ? ' with a lineage' : ''}${message.kind === 'placement-report' && message.placements.length === 1 ? ' of a seal under way' : ''}${message.kind === 'activity-reply' && message.id === 0 ? ' of an idle node' : ''}`,
+      `cluster ${message.kind}${message.kind === 'hello' && message.lineage.length > 1 ? ' with two marks' : ''}${message.kind === 'placement-report' && message.placements.length === 1 ? ' of a seal under way' : ''}${message.kind === 'activity-reply' && message.id === 0 ? ' of an idle node' : ''}`,
       [message],
       encodeClusterFrame,
       decodeClusterFrame

@@ -435,7 +435,8 @@ export const clusterSamples: readonly ClusterMessage[] = [
     http: record.http,
     epoch: toEpoch(5),
     durableBatch: toBatchNumber(70_000),
-    heardBatch: toBatchNumber(69_000)
+    heardBatch: toBatchNumber(69_000),
+    lineage: { length: 1, marks: [5] }
   },
   { kind: 'reject', code: 'name_taken', reason: 'node1 is taken', clusterId: undefined },
   { kind: 'bootstrap-propose', clusterId, configuration: '{}', supersedes: undefined },

@@ -482,7 +482,7 @@ export class HandshakeManager {
   #rejectIfRolledBack(peer: PeerId, hello: Hello, heardBefore: BatchNumber): boolean {
     const { lineage, durableBatch } = hello
     const found = this.#rolledBack.get(peer)
-    const isFoundAgain = found !== undefined && lineage !== undefined && compareLineage(lineage, found) === 'descends'
+    const isFoundAgain = found !== undefined && compareLineage(lineage, found) === 'descends'
     if (durableBatch >= heardBefore && !isFoundAgain) return false
     this.#rejectDisk(
       peer,
@@ -492,7 +492,7 @@ export class HandshakeManager {
         ? `your node announced batch ${heardBefore} as durable, and its disk now ends at batch ${durableBatch}`
         : 'your disk was found to be rolled back earlier, and still lacks the lost data'
     )
-    const newest = lineage === undefined ? undefined : newestMark(lineage)
+    const newest = newestMark(lineage)
     // Remember the rolled-back disk by its newest mark. Skip this unless the mark is newer than the peer's known one,
     // because the original disk could have it too.
     if (newest !== undefined && newest.position > (this.#marks.get(peer)?.position ?? 0)) {
@@ -510,7 +510,7 @@ export class HandshakeManager {
    */
   #rejectIfOtherDisk(peer: PeerId, hello: Hello): boolean {
     const mark = this.#marks.get(peer)
-    const descent = mark === undefined || hello.lineage === undefined ? 'unknown' : compareLineage(hello.lineage, mark)
+    const descent = mark === undefined ? 'unknown' : compareLineage(hello.lineage, mark)
     if (descent !== 'behind' && descent !== 'forked') return false
     const [code, reason] = OTHER_DISK[descent]
     this.#rejectDisk(peer, hello, code, reason)
@@ -525,7 +525,6 @@ export class HandshakeManager {
    */
   #remember(peer: PeerId, { lineage }: Hello, isSure = false): void {
     const { cluster, transport } = this.#parts
-    if (lineage === undefined) return
     const mark = newestMark(lineage)
     const known = this.#marks.get(peer)
     if (mark === undefined || known?.position === mark.position) return
@@ -565,7 +564,7 @@ export class HandshakeManager {
     if ((known?.position ?? 0) >= mark.position || (newest?.position === mark.position && newest.mark === mark.mark))
       return
     if (earlier !== undefined) {
-      if (link?.hello?.lineage !== undefined && compareLineage(link.hello.lineage, mark) === 'descends') return
+      if (link?.hello !== undefined && compareLineage(link.hello.lineage, mark) === 'descends') return
       this.#heard.set(peer, earlier.heardBatch)
       this.#rolledBack.delete(peer)
     }
@@ -663,7 +662,7 @@ export class HandshakeManager {
   }
 
   #rejectDisk(peer: PeerId, { lineage }: Hello, code: RejectionCode, reason: string): void {
-    this.reject(peer, code, reason, lineage === undefined ? undefined : newestMark(lineage)?.mark)
+    this.reject(peer, code, reason, newestMark(lineage)?.mark)
     this.#announceMark(peer)
   }
 

@@ -330,7 +330,8 @@ suite('transport dialling', ({ test, afterEach }) => {
       http: '',
       epoch: toEpoch(0),
       durableBatch: toBatchNumber(1),
-      heardBatch: toBatchNumber(0)
+      heardBatch: toBatchNumber(0),
+      lineage: { length: 0, marks: [] }
     } as const
     expect.equal(decodeClusterFrame(encodeClusterFrame([hello])), [hello])
   })

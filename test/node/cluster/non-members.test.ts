@@ -259,14 +259,14 @@ suite("a member's rejection of a disk", ({ test }) => {
     world.start('b')
     expect.ok(
       await world.until(
-        () => world.node('b').driver?.readiness().ready === true && greeted.at(-1)?.lineage?.length === 2,
+        () => world.node('b').driver?.readiness().ready === true && greeted.at(-1)?.lineage.length === 2,
         20_000
       )
     )
-    reject(greeted[0]?.lineage?.marks.at(-1) ?? 0)
+    reject(greeted[0]?.lineage.marks.at(-1) ?? 0)
     await world.run(2000)
     expect.is(world.node('b').fatal, undefined, 'the rejection was sent to an earlier process')
-    reject(greeted.at(-1)?.lineage?.marks.at(-1) ?? 0)
+    reject(greeted.at(-1)?.lineage.marks.at(-1) ?? 0)
     await world.run(2000)
     expect.match(world.node('b').fatal ?? '', 'it is an old one')
   })
