@@ -5,7 +5,6 @@ import { readSources } from './sources.js'
 
 /** A class with more public methods than this has several responsibilities, or forwards calls to its parts. */
 const METHOD_COUNT_MAX = 30
-const EXEMPT = new Set(['Gateway'])
 
 /**
  * How many public methods each class of a file declares. Accessors count, a getter and its setter as one, and so do
@@ -37,7 +36,7 @@ suite('the public methods of classes', ({ test }) => {
       'classes are found'
     )
     expect.equal(
-      counts.filter(([name, count]) => count > METHOD_COUNT_MAX && !EXEMPT.has(name)),
+      counts.filter(([, count]) => count > METHOD_COUNT_MAX),
       []
     )
   })
