@@ -32,7 +32,10 @@ createServer((request, response) => {
   } else
     db.incr(argument).then(
       (sum) => response.end(String(sum)),
-      ({ outcome, message }: GoKeyDbError) => response.writeHead(503).end(JSON.stringify({ outcome, message }))
+      (error: unknown) => {
+        const { outcome, message } = error as GoKeyDbError
+        response.writeHead(503).end(JSON.stringify({ outcome, message }))
+      }
     )
 }).listen(Number(PORT), '127.0.0.1', () => console.log('serving'))
 

@@ -11,6 +11,7 @@ export const OPTIONS_USAGE = `  --minutes N    repeats the list of faults for so
   --faults N     injects exactly so many faults
   --only TEXT    only the faults with this text in their names
   --keys N       the number of keys, for workloads that fill the store
+  --rate N       the sets and gets a second, for workloads with a fixed rate
   --seed N       repeats the random choices of damage
   --logs DIR     keeps the end of each node's log
   --plot FILE    where soak plots memory, descriptors and disk space (soak.svg)
@@ -21,6 +22,7 @@ export interface RunOptions {
   readonly minutes: number | undefined
   readonly faults: number | undefined
   readonly keys: number | undefined
+  readonly rate: number | undefined
   readonly only: string
   readonly seed: number
   readonly logs: string | undefined
@@ -40,6 +42,7 @@ export function parseRunOptions(args = process.argv.slice(2)): RunOptions {
       minutes: option.number('--minutes', undefined, { min: 0, fractions: true }),
       faults: option.number('--faults', undefined),
       keys: option.number('--keys', undefined),
+      rate: option.number('--rate', undefined),
       only: option.text('--only'),
       seed: option.number('--seed', randomInt(1, 1_000_000)),
       logs: option.text('--logs'),

@@ -243,8 +243,11 @@ export class Testbed {
       for (const [index, { ready, coordinator, failureTolerance, partitions }] of statuses.entries()) {
         const { name } = this.nodes[index]!
         assert.ok(ready, `${name} is not ready`)
-        // Only the replicas of the system partition know its master.
-        assert.ok(coordinator !== null || statuses.length > replicas, `${name} knows no coordinator`)
+        // Only the replicas of the system partition know its master. With two nodes, it has one.
+        assert.ok(
+          coordinator !== null || statuses.length > replicas || statuses.length === 2,
+          `${name} knows no coordinator`
+        )
         assert.ok(failureTolerance >= (replicas - 1) >> 1, `${name} says that ${failureTolerance} nodes may fail`)
         const isEven = total === partitions.count * replicas && Math.abs(partitions.replicas - total / held.length) < 1
         assert.ok(isEven, `the nodes hold ${held.join(', ')} replicas of ${partitions.count} partitions`)

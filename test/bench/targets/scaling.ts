@@ -126,7 +126,7 @@ export const measureMoves = (options: RunOptions): Promise<string> =>
     const quiet = await moveAll(run)
     for (const step of [growTo(4), rebalance]) await run.inject(step)
     await measurePeak(run, ledger) // a warm-up for the nodes' JIT compilers
-    const perSecond = (await measurePeak(run, ledger)) / 2
+    const perSecond = options.rate ?? (await measurePeak(run, ledger)) / 2
     await run.startWorkloads([() => new Registers(run, ledger, perSecond)])
     await run.inject(rest(60)) // long enough to include the compactions that the load alone causes
     const slow = [...(await moveAll(run))].flatMap(([name, ms]) =>

@@ -56,7 +56,7 @@ export const outage = (kind: keyof typeof INJECTORS, target: Target, duration = 
   async inject(run) {
     const nodes = await target.select(run)
     run.bed.disturb(nodes)
-    const repair = await INJECTORS[kind](run.bed, nodes)
+    const repair: () => unknown = await INJECTORS[kind](run.bed, nodes)
     await duration(run)
     await repair()
     return nodes.map(({ name }) => name).join(', ')

@@ -64,5 +64,5 @@ export const registers =
   async (run) => {
     const ledger = new WriteLedger(run.options.keys ?? options.keys, options.valueBytes)
     await writeKeys(run.bed.urls, ledger)
-    return new Registers(run, ledger, options.perSecond, options.mayFail)
+    return new Registers(run, ledger, run.options.rate ?? options.perSecond, options.mayFail)
   }
