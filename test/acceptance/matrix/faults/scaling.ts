@@ -65,7 +65,7 @@ export const expectAdvice: Fault = {
 
 /** The newest nodes leave at the same time, and exit. */
 export const leave = (count: number): Fault => ({
-  name: `${count} of the nodes leave`,
+  name: count === 1 ? 'a node leaves' : `${count} nodes leave`,
   async inject({ bed }) {
     const leaving = bed.nodes.slice(-count)
     bed.disturb(leaving)
