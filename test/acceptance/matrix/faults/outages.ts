@@ -94,6 +94,8 @@ export const crash = (isInterrupted: boolean, onReady?: (ms: number) => void): F
 })
 
 const BLOCK_MS = 5000
+/** The counts of elections also cover the system partition, which has no term metric. */
+const TERM_METRICS = /^gokeydb_(partition_term|elections_won_total)/
 
 /**
  * An application blocks its event loop. Its node is in another thread, so no master may change, and no call of the
@@ -105,9 +107,8 @@ export const blockApplication = (onEnd?: (slowestMs: number) => void): Fault => 
   async inject(run) {
     const { bed } = run
     await waitForMasters(bed) // until then, the cluster transfers leadership by itself
-    // The counts of elections also cover the system partition, which has no term metric.
     const fetchTerms = (): Promise<string[][]> =>
-      Promise.all(bed.urls.map((url) => fetchSamples(url, /^gokeydb_(partition_term|elections_won_total)/)))
+      Promise.all(bed.urls.map(async (url) => (await fetchSamples(url, TERM_METRICS)).toSorted()))
     const before = await fetchTerms()
     assert.ok(before.flat().length >= 3 * bed.topology.partitions!, 'the metrics have the terms')
     const { calls } = run.find(Counters)
