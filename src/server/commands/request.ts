@@ -4,8 +4,9 @@ import { bytesOf, fitsArity, hasWrites, keysOfCommand, PROGRAM_COMMANDS } from '
 import { readableKey, validateKey, type ProgramRequest } from '../../ports/index.js'
 import type { Check, ProgramStep, Words } from '../../../protocols/kv/index.js'
 
-export interface CommandTransaction extends Pick<ProgramStep, 'rollsBack' | 'idempotency'> {
+export interface CommandTransaction extends Pick<ProgramStep, 'idempotency'> {
   readonly database: number
+  readonly rollsBack: boolean
   readonly checks: readonly Check[]
   /** Their names are in lower case. */
   readonly commands: readonly Words[]

@@ -11,7 +11,6 @@ export type CommandResult =
   | { readonly kind: 'committed'; readonly revision: Revision; readonly replies: readonly Reply[] | undefined }
   | Failed
 
-/** The caller must have dealt with the null reply of a plain `MULTI` whose check has failed (`isExtendedStep`). */
 export function decodeCommandResponse(request: CommandRequest, response: ProgramResponse): CommandResult {
   if (response.kind === 'failed') return response
   const [text] = response.replies

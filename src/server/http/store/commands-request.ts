@@ -1,6 +1,6 @@
 /** Parses the body of `POST /v1/commands`, and the transactions of commands in `POST /v1/transactions`. */
-import type { ByteString, ProgramStep, Words } from '../../../../protocols/kv/index.js'
-import { buildCommandRequest, type CommandRequest } from '../../commands/index.js'
+import type { ByteString, Words } from '../../../../protocols/kv/index.js'
+import { buildCommandRequest, type CommandRequest, type CommandTransaction } from '../../commands/index.js'
 import { badValue, checkDatabase } from '../request/fields.js'
 import { checkObject, encodedBytes, isMostlyStrings, type JsonFields } from '../request/json-body.js'
 import { RequestError, badRequest } from '../request/request-error.js'
@@ -23,17 +23,17 @@ export function parseCommands(body: Buffer, idempotencyKey: Buffer | undefined):
   const { rollback = false } = fields
   if (typeof rollback !== 'boolean') return badValue('rollback', 'true or false', rollback)
   const idempotency = idempotencyKey && { key: idempotencyKey, sequence: undefined }
-  return parseCommandFields(fields, { rollsBack: rollback || undefined, idempotency })
+  return parseCommandFields(fields, { rollsBack: rollback, idempotency })
 }
 
 /** Parses the JSON fields `db`, `checks` and `commands`. */
 export function parseCommandFields(
   fields: JsonFields,
-  { rollsBack, idempotency }: Pick<ProgramStep, 'rollsBack' | 'idempotency'>
+  { rollsBack, idempotency }: Pick<CommandTransaction, 'rollsBack' | 'idempotency'>
 ): CommandRequest | RequestError {
   const database = checkDatabase(fields.db)
   if (database instanceof RequestError) return database
-  const checks = parseChecks(fields.checks, rollsBack === true ? Infinity : undefined)
+  const checks = parseChecks(fields.checks, rollsBack ? Infinity : undefined)
   if (checks instanceof RequestError) return checks
   if (!Array.isArray(fields.commands))
     return badRequest('commands', 'must be a list of commands, such as [["HGET","user","name"]]')

@@ -1,7 +1,7 @@
 /** `POST /v1/commands`: Redis commands for clients that speak only HTTP, such as the web UI. */
 import { isUtf8 } from 'node:buffer'
 import * as v from 'valibot'
-import { encodeReply, hasWrites, isError, isList, NO_ARRAY } from '../../../core/redis/index.js'
+import { hasWrites, isError, isList, NO_ARRAY } from '../../../core/redis/index.js'
 import type { Reply } from '../../../core/redis/index.js'
 import { STEP_OUTPUT_BYTES_MAX } from '../../../../protocols/kv/index.js'
 import { type CommandRequest, type CommandResult, decodeCommandResponse } from '../../commands/index.js'
@@ -14,7 +14,6 @@ import { withBatchBody } from './batch-route.js'
 import { checkSchema, invalidSchema, transactionFields } from './batch-schemas.js'
 import { parseCommands } from './commands-request.js'
 import { parseIdempotencyKey, rejectConditions } from './conditions.js'
-import { errorOf } from './outcomes.js'
 import { conflict, idempotencyHeader, resultLost, revision } from './schemas.js'
 
 /**
@@ -28,7 +27,6 @@ const JSON_GROWTH_MAX = 6
  * count against the response budget.
  */
 const REPLY_BYTES_STEPS = [2 * 1024, 64 * 1024, 2 * 1024 * 1024]
-const CHECK_FAILED = encodeReply(NO_ARRAY, 2)
 
 const argumentSchema = s.named('Argument', s.union(s.string(), s.number(), s.object({ base64: s.string() })))
 export const commandListSchema = s.array(s.array(argumentSchema), 'Each has its name first.')
@@ -116,27 +114,10 @@ function run(exchange: BaseExchange, commands: CommandRequest, timeoutMs: number
       if (response.kind === 'failed') return exchange.fail(response.detail)
       if (response.stop?.kind === 'full')
         return exchange.settled ? undefined : run(exchange, commands, timeoutMs, attempt + 1)
-      if (response.replies[0] === CHECK_FAILED) return explainConflict(exchange, commands, timeoutMs)
       const result = decodeCommandResponse(commands, response)
       if (result.kind === 'failed') return exchange.fail(result.detail)
       const body = Buffer.from(formatCommitted(result, String))
       exchange.succeed(body, jsonHeaders, [], result.replies?.some(isError) === true ? 207 : 200, isWrite)
-    })
-  )
-}
-
-/**
- * Finds out which of the request's checks (preconditions) failed, because the store does not report that for Redis
- * commands. It reruns the checks alone, as a transaction. If they all pass by now, the commands are retried.
- */
-function explainConflict(exchange: BaseExchange, commands: CommandRequest, timeoutMs: number): void {
-  const [{ checks }] = commands.steps
-  exchange.api.store.transact(
-    { database: commands.database, checks, operations: [], onFailure: 'abort' },
-    { timeoutMs },
-    exchange.awaitResponse((response) => {
-      if (response.kind !== 'committed') exchange.fail(errorOf({ checks }, response))
-      else if (!exchange.settled) run(exchange, commands, timeoutMs)
     })
   )
 }
