@@ -211,7 +211,8 @@ export class RequestMeter {
     if (response.kind === 'failed') return this.#count(tally, steps.length)
     for (const [at, reply] of response.replies.entries()) {
       const { commands, isTransaction } = steps[at]!
-      this.#outcome = reply.startsWith('-') ? INVALID : isTransaction && /^(\*-|_)/.test(reply) ? CONFLICT : OK
+      this.#outcome =
+        isTransaction && /^(\*-|_|-CONFLICT )/.test(reply) ? CONFLICT : reply.startsWith('-') ? INVALID : OK
       this.#count(tally, 1)
       // Extracting the command's key takes work. So it is done only if this command is due to be sampled for the
       // hot-key statistics, or is the slowest so far.

@@ -72,6 +72,8 @@ suite('the metrics of a real node', ({ test, before, after }) => {
       ['GET', 'c']
     ])
     await redis.call(['INCR', 'n'])
+    const body = JSON.stringify({ checks: [{ key: 'n', absent: true }], commands: [['INCR', 'n']] })
+    await fetch(`${url}/v1/commands`, { method: 'POST', body })
     await new Promise((resolve) => {
       node.api.get(Buffer.from('a'), { consistency: 'linearizable', timeoutMs: 5000 }, resolve)
     })
@@ -82,7 +84,7 @@ suite('the metrics of a real node', ({ test, before, after }) => {
     )
     expect.equal(
       grown.map((series) => `${series.match(/(?<==")\w+/g)?.join(' ')} ${growth(series)}`),
-      ['get ok 4', 'set ok 1', 'set conflict 1', 'scan ok 1', 'program ok 1']
+      ['get ok 4', 'set ok 1', 'set conflict 1', 'scan ok 1', 'program ok 1', 'program conflict 1']
     )
     expect.equal(
       ['count{', 'bucket{le="+Inf",', 'bucket{le="10",'].map((part) =>
