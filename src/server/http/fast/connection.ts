@@ -17,7 +17,7 @@ import { bodyFormat, validateCharset } from '../request/media.js'
 import { RequestError } from '../request/request-error.js'
 import type { HttpShared } from '../shared.js'
 import { truncatedRequest, endWithError } from '../connection/socket-errors.js'
-import { batch } from '../store/batch-route.js'
+import { batch } from '../store/transaction-routes.js'
 import { keyRequest } from '../store/key-routes.js'
 
 const NOTHING = Buffer.alloc(0)

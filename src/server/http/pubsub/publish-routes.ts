@@ -8,7 +8,7 @@ import type { Exchange } from '../exchange.js'
 import { checkObject, encodedBytes, isMostlyStrings, jsonValue, parseJson } from '../request/json-body.js'
 import { validateEncoding } from '../request/media.js'
 import { RequestError, badRequest } from '../request/request-error.js'
-import { withBatchBody } from '../store/batch-route.js'
+import { withBatchBody } from '../store/transaction-routes.js'
 import { messageFields, topicName } from './schemas.js'
 
 const BATCH_MESSAGE_COUNT_MAX = 128

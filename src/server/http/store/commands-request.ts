@@ -4,7 +4,7 @@ import { buildCommandRequest, type CommandRequest, type CommandTransaction } fro
 import { badValue, checkDatabase } from '../request/fields.js'
 import { checkObject, encodedBytes, isMostlyStrings, type JsonFields } from '../request/json-body.js'
 import { RequestError, badRequest } from '../request/request-error.js'
-import { fieldOf, parseChecks, parseExactly } from './batch-request.js'
+import { fieldOf, parseChecks, parseExactly } from './transaction-parser.js'
 
 /**
  * The maximum bytes of JSON outside strings: enough for 10,000 indented arguments. Limited because `JSON.parse` takes

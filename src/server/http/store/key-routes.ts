@@ -18,7 +18,7 @@ import { KEY_PATH } from '../paths.js'
 import { RequestError, badRequest } from '../request/request-error.js'
 import { type Revisions, matches, parseRevisions } from './conditions.js'
 import { readKey, setOperation, writeKey } from './one-key.js'
-import { failedCondition } from './outcomes.js'
+import { failedCondition } from './transaction-outcomes.js'
 import {
   conflict,
   consistency,

@@ -14,7 +14,7 @@ import { JsonWriter } from '../response/json-writer.js'
 import { RequestError } from '../request/request-error.js'
 import { type Header, jsonHeaders } from '../response/reply.js'
 import { parseConditions, parseIdempotencyKey } from './conditions.js'
-import { RESPONSE_LOST, errorOf } from './outcomes.js'
+import { RESPONSE_LOST, errorOf } from './transaction-outcomes.js'
 
 /** Reads and writes of one key, for `/v1/kv/{key}` as well as `/get`, `/set` and `/delete`. */
 

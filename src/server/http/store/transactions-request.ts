@@ -6,7 +6,7 @@ import type { CommandRequest } from '../../commands/index.js'
 import { badValue, checkInteger } from '../request/fields.js'
 import { checkObject, isMostlyStrings, type JsonFields } from '../request/json-body.js'
 import { RequestError, badRequest } from '../request/request-error.js'
-import { parseBatchFields, fieldOf, hasRoundedInteger, parseExactly } from './batch-request.js'
+import { parseBatchFields, fieldOf, hasRoundedInteger, parseExactly } from './transaction-parser.js'
 import { parseCommandFields } from './commands-request.js'
 
 export const TRANSACTION_COUNT_MAX = 1000

@@ -1,4 +1,4 @@
-/** The body and the responses of `POST /v1/batch`, for the OpenAPI document. `batch-request.ts` parses the body. */
+/** The body and the responses of `POST /v1/batch`, for the OpenAPI document. `transaction-parser.ts` parses the body. */
 import * as v from 'valibot'
 import {
   OPERATION_NAMES,

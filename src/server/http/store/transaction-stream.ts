@@ -14,10 +14,10 @@ import { type Route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { queryBytes } from '../request/form.js'
 import { badRequest, RequestError } from '../request/request-error.js'
-import { type BatchOptions, batchOptions, withBatchBody, writeCommitted } from './batch-route.js'
-import { checkSchema, errorReply, resultSchema, transactionFields } from './batch-schemas.js'
+import { type BatchOptions, batchOptions, withBatchBody, writeCommitted } from './transaction-routes.js'
+import { checkSchema, errorReply, resultSchema, transactionFields } from './transaction-schemas.js'
 import { commandListSchema, formatCommitted } from './commands-route.js'
-import { errorOf } from './outcomes.js'
+import { errorOf } from './transaction-outcomes.js'
 import { resultLost, consistency, revision } from './schemas.js'
 import {
   type TransactionBatchRequest,

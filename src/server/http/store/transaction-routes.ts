@@ -18,10 +18,10 @@ import { validateCharset, validateFormat } from '../request/media.js'
 import { RequestError, badRequest } from '../request/request-error.js'
 import { type Header, jsonHeaders } from '../response/reply.js'
 import { MANY_KEYS } from '../connection/pipeline-sequencer.js'
-import { BATCH_BODY_BYTES_MAX, type Batch, parseBatch } from './batch-request.js'
-import { batchResponseSchema, batchSchema, invalidSchema } from './batch-schemas.js'
+import { BATCH_BODY_BYTES_MAX, type Batch, parseBatch } from './transaction-parser.js'
+import { batchResponseSchema, batchSchema, invalidSchema } from './transaction-schemas.js'
 import { parseIdempotencyKey, rejectConditions } from './conditions.js'
-import { RESPONSE_LOST, errorOf, invalidOperation } from './outcomes.js'
+import { RESPONSE_LOST, errorOf, invalidOperation } from './transaction-outcomes.js'
 import { conflict, consistency, idempotencyHeader, timingHeader } from './schemas.js'
 
 export type BatchOptions = Required<Pick<StoreOptions, 'timeoutMs' | 'consistency'>>
