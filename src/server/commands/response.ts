@@ -5,18 +5,19 @@ import type { CommandRequest } from './request.js'
 
 /**
  * `replies` is undefined for a retry whose first replies were not kept. A conflict fails with `condition_failed`, and a
- * rollback with `operation_invalid`.
+ * rollback with `operation_invalid`. With `isFull`, the commands were undone, for example because of `replyBytesMax`.
  */
 export type CommandResult =
   | { readonly kind: 'committed'; readonly revision: Revision; readonly replies: readonly Reply[] | undefined }
-  | Failed
+  | (Failed & { readonly isFull?: boolean })
 
 export function decodeCommandResponse(request: CommandRequest, response: ProgramResponse): CommandResult {
   if (response.kind === 'failed') return response
   const [text] = response.replies
   if (text === undefined) {
     const reason = `the commands were interrupted: ${response.stop?.kind}`
-    return { kind: 'failed', detail: { code: 'overloaded', reason, retryAfterSeconds: 1 } }
+    const isFull = response.stop?.kind === 'full'
+    return { kind: 'failed', detail: { code: 'overloaded', reason, retryAfterSeconds: 1 }, isFull }
   }
   const reply = decodeReply(text)
   if (isError(reply))

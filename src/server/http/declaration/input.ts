@@ -5,8 +5,8 @@ import { keyBodyBytesMax } from '../request/body.js'
 import type { Exchange } from '../exchange.js'
 import { DECIMAL_NUMBER } from '../request/fields.js'
 import { type FormFields, formFields, parseForm, parseQuery } from '../request/form.js'
-import { checkObject, parseJson, parseJsonFields } from '../request/json-body.js'
-import { validateCharset, formatOf, validateFormat } from '../request/media.js'
+import { type JsonFields, parseJsonFields, parseJsonObject, withJsonBody } from '../request/json-body.js'
+import { validateCharset, formatOf } from '../request/media.js'
 import { RequestError, badRequest, quote } from '../request/request-error.js'
 import { type Fields, type Schema, timeout } from './schemas.js'
 
@@ -59,17 +59,10 @@ export class FieldReader<Given extends Fields> {
     return given instanceof RequestError ? given : this.#validate(given)
   }
 
-  /** Reads a JSON body, also if it is labelled as a form or as text, which is what `curl -d` and `fetch` do. */
+  /** Reads a JSON body. */
   fromJson(exchange: Exchange, use: (input: Input<Given>) => void): void {
-    const contentType = exchange.header('content-type')
-    const error = validateFormat('json', contentType, exchange.header('content-encoding'))
-    if (error !== undefined) return exchange.fail(error.detail)
-    exchange.withBody(JSON_BYTES_MAX, (body) => {
-      const parsed = validateCharset(contentType, 'json', body) ?? parseJson(body)
-      const given = parsed instanceof RequestError ? parsed : checkObject('body', parsed, this.#inForm.names)
-      if (given instanceof RequestError) exchange.fail(given.detail)
-      else this.#check(exchange, given, use)
-    })
+    const parse = (body: Buffer): JsonFields | RequestError => parseJsonObject(body, this.#inForm.names)
+    withJsonBody(exchange, JSON_BYTES_MAX, parse, (given) => this.#check(exchange, given, use))
   }
 
   /**

@@ -17,7 +17,7 @@ import { bodyFormat, validateCharset } from '../request/media.js'
 import { RequestError } from '../request/request-error.js'
 import type { HttpShared } from '../shared.js'
 import { truncatedRequest, endWithError } from '../connection/socket-errors.js'
-import { batch } from '../store/transaction-routes.js'
+import { serveTransaction } from '../store/transaction-routes.js'
 import { keyRequest } from '../store/key-routes.js'
 
 const NOTHING = Buffer.alloc(0)
@@ -280,7 +280,7 @@ export class FastPathConnection {
     this.#exchanges.push(exchange)
     exchange.begin(() => {
       if (path === '/get') getValue(exchange, query)
-      else if (path === '/v1/batch') batch(exchange, query)
+      else if (path === '/v1/batch') serveTransaction(exchange, query)
       else if (path !== '/set') keyRequest(exchange, bytes.subarray(headReader.keyStart, headReader.keyEnd), query)
       else if (exchange.reserveBodyBytes(body.length))
         this.#set(exchange, query, headReader.header('content-type'), body)

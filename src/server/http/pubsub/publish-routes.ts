@@ -5,10 +5,18 @@ import { jsonHeaders } from '../response/reply.js'
 import { MANY_KEYS } from '../connection/pipeline-sequencer.js'
 import { type Route, jsonResponse, route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
-import { checkObject, encodedBytes, isMostlyStrings, jsonValue, parseJson } from '../request/json-body.js'
+import {
+  checkObject,
+  encodedBytes,
+  isMostlyStrings,
+  jsonValue,
+  parseElements,
+  parseJsonObject,
+  withJsonBody
+} from '../request/json-body.js'
 import { validateEncoding } from '../request/media.js'
 import { RequestError, badRequest } from '../request/request-error.js'
-import { withBatchBody } from '../store/transaction-routes.js'
+import { BATCH_BODY_BYTES_MAX } from '../store/transaction-parser.js'
 import { messageFields, topicName } from './schemas.js'
 
 const BATCH_MESSAGE_COUNT_MAX = 128
@@ -73,7 +81,7 @@ export const publishRoutes: Route[] = [
       207: jsonResponse('Some have an error in place of their result.', resultsSchema)
     },
     handle(exchange, { timeout: timeoutMs }) {
-      withBatchBody(exchange, parseMessages, (publications) => {
+      withJsonBody(exchange, BATCH_BODY_BYTES_MAX, parseMessages, (publications) => {
         publishAll(exchange, publications, timeoutMs, (responses) => {
           const results = responses.map((each) =>
             each.kind === 'failed' ? { error: errorObject(each.detail) } : { receivers: each.receiverCount }
@@ -116,21 +124,11 @@ function publishAll(
 
 function parseMessages(body: Buffer): Publication[] | RequestError {
   const wrongCount = badRequest('messages', `must be a list of 1 to ${BATCH_MESSAGE_COUNT_MAX} messages`)
-  const parsed = isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX) ? parseJson(body) : wrongCount
-  const fields = parsed instanceof RequestError ? parsed : checkObject('body', parsed, ['messages'])
+  const fields = isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX) ? parseJsonObject(body, ['messages']) : wrongCount
   if (fields instanceof RequestError) return fields
   const { messages } = fields
   if (!Array.isArray(messages) || messages.length === 0 || messages.length > BATCH_MESSAGE_COUNT_MAX) return wrongCount
-  const publications: Publication[] = []
-  for (const [index, message] of messages.entries()) {
-    const found = parsePublication(message)
-    if (found instanceof RequestError) {
-      const { detail } = found
-      return detail.code === 'bad_request' ? badRequest(`messages[${index}].${detail.field}`, detail.reason) : found
-    }
-    publications.push(found)
-  }
-  return publications
+  return parseElements('messages', messages, parsePublication)
 }
 
 function parsePublication(message: unknown): Publication | RequestError {

@@ -1,7 +1,9 @@
 import { DecodeError, decodeUtf8 } from '../../../base/index.js'
 import type { Expiry } from '../../../../protocols/kv/index.js'
+import type { BaseExchange } from '../base-exchange.js'
 import { checkKey, checkTtl, checkValue } from './fields.js'
 import type { FormFields } from './form.js'
+import { validateCharset, validateFormat } from './media.js'
 import { RequestError, badRequest } from './request-error.js'
 
 const QUOTE = 0x22
@@ -26,6 +28,26 @@ export interface SetRequest {
 
 /** The fields of a JSON object. */
 export type JsonFields = Readonly<Record<string, unknown>>
+
+/**
+ * Reads and parses a JSON body, also if it is labelled as a form or as text, which is what `curl -d` and `fetch` do.
+ * Calls `use`, unless the request is rejected.
+ */
+export function withJsonBody<Parsed>(
+  exchange: BaseExchange,
+  sizeBytesMax: number,
+  parse: (body: Buffer) => Parsed | RequestError,
+  use: (parsed: Parsed) => void
+): void {
+  const contentType = exchange.header('content-type')
+  const error = validateFormat('json', contentType, exchange.header('content-encoding'))
+  if (error !== undefined) return exchange.fail(error.detail)
+  exchange.withBody(Math.min(sizeBytesMax, exchange.shared.bodies.max), (body) => {
+    const parsed = validateCharset(contentType, 'json', body) ?? parse(body)
+    if (parsed instanceof RequestError) exchange.fail(parsed.detail)
+    else use(parsed)
+  })
+}
 
 /** Parses `{"key":…,"value":…}`, optionally with `keyEncoding`, `encoding` and `ttl`. Other fields are rejected. */
 export function parseJsonSet(body: Buffer): SetRequest | RequestError {
@@ -97,6 +119,11 @@ function parseObject(body: Buffer, known: readonly string[]): JsonFields | Reque
       `has more than ${OUTSIDE_STRINGS_BYTES_MAX} bytes outside its strings; it must be one flat JSON object`
     )
   }
+  return parseJsonObject(body, known)
+}
+
+/** Like `parseJson`, for an object without other fields than `known`. */
+export function parseJsonObject(body: Buffer, known: readonly string[]): JsonFields | RequestError {
   const parsed = parseJson(body)
   return parsed instanceof RequestError ? parsed : checkObject('body', parsed, known)
 }
@@ -120,6 +147,23 @@ export function checkObject(field: string, parsed: unknown, known: readonly stri
       return badRequest(name, `is not a field of this request; known here: ${known.join(', ')}`)
   }
   return parsed as JsonFields
+}
+
+/** Parses the elements of the array `field`. An element's error gets its path, such as `checks[2].key`. */
+export function parseElements<Item>(
+  field: string,
+  elements: readonly unknown[],
+  parse: (element: unknown, index: number) => Item | RequestError
+): Item[] | RequestError {
+  const items: Item[] = []
+  for (const element of elements) {
+    const item = parse(element, items.length)
+    if (!(item instanceof RequestError)) items.push(item)
+    else if (item.detail.code !== 'bad_request') return item
+    else
+      return badRequest(`${field}[${items.length}]${item.detail.field.replace(/^(?!$|\[)/, '.')}`, item.detail.reason)
+  }
+  return items
 }
 
 /**

@@ -6,14 +6,12 @@ import { labRoutes } from './lab.js'
 import { mapRoutes } from './map.js'
 import { overviewRoutes } from './overview.js'
 import { uiRoutes } from './ui.js'
-import { batchRoutes } from '../store/transaction-routes.js'
 import { blocksRoutes } from '../store/blocks-route.js'
-import { commandsRoutes } from '../store/commands-route.js'
 import { databaseRoutes } from '../store/database-routes.js'
 import { keyRoutes } from '../store/key-routes.js'
 import { scanRoutes } from '../store/scan-route.js'
 import { exportRoutes } from '../store/export-routes.js'
-import { transactionsRoutes } from '../store/transaction-stream.js'
+import { transactionRoutes } from '../store/transaction-routes.js'
 import { watchRoutes } from '../store/watch-route.js'
 import { watchesRoutes } from '../store/watches-route.js'
 import { publishRoutes } from '../pubsub/publish-routes.js'
@@ -35,9 +33,7 @@ export const routes: readonly Route[] = [
   ...scanRoutes,
   ...keyRoutes,
   ...databaseRoutes,
-  ...batchRoutes,
-  ...transactionsRoutes,
-  ...commandsRoutes,
+  ...transactionRoutes,
   ...blocksRoutes,
   ...watchRoutes,
   ...watchesRoutes,

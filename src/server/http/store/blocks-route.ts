@@ -14,7 +14,7 @@ import type { Exchange } from '../exchange.js'
 import { badRequest } from '../request/request-error.js'
 import { timeMsOf } from '../routes/tokens.js'
 import { revision } from './schemas.js'
-import { SESSION_PATTERN, slotKey } from './transactions-request.js'
+import { SESSION_PATTERN, slotKey } from './transaction-parser.js'
 
 const BINARY = 'application/octet-stream'
 /**

@@ -1,34 +1,68 @@
-import {
-  isWriting,
-  type Operation,
-  type OperationResult,
-  type Transaction,
-  TRANSACTION_SIZE_BYTES_MAX
-} from '../../../../protocols/kv/index.js'
-import type { KvErrorDetail, Revision } from '../../../base/index.js'
-import type { StoreOptions, TransactionResponse } from '../../../ports/index.js'
+/** `POST /v1/batch`, `/v1/commands` and `/v1/transactions`. They differ in the form of their body and their response. */
+import { STEP_OUTPUT_BYTES_MAX, TRANSACTION_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
+import type { OperationResult, Transaction } from '../../../../protocols/kv/index.js'
+import { keyText, type KvErrorDetail, type Revision } from '../../../base/index.js'
+import { isError } from '../../../core/redis/index.js'
+import type { StoreOptions } from '../../../ports/index.js'
 import { authorizeTransaction } from '../../access/index.js'
 import type { BaseExchange } from '../base-exchange.js'
-import { type Route, jsonResponse, timeout } from '../declaration/index.js'
-import { errorObject } from '../response/error-status.js'
+import { MANY_KEYS } from '../connection/pipeline-sequencer.js'
+import { type Route, jsonResponse, s, timeout } from '../declaration/index.js'
 import { checkConsistency, checkTimeout } from '../request/fields.js'
 import { formFields, parseForm, queryBytes } from '../request/form.js'
-import { JsonWriter } from '../response/json-writer.js'
-import { validateCharset, validateFormat } from '../request/media.js'
+import { type JsonFields, withJsonBody } from '../request/json-body.js'
 import { RequestError, badRequest } from '../request/request-error.js'
-import { type Header, jsonHeaders } from '../response/reply.js'
-import { MANY_KEYS } from '../connection/pipeline-sequencer.js'
-import { BATCH_BODY_BYTES_MAX, type Batch, parseBatch } from './transaction-parser.js'
-import { batchResponseSchema, batchSchema, invalidSchema } from './transaction-schemas.js'
+import { JsonWriter } from '../response/json-writer.js'
+import { type Header, jsonHeaders, NDJSON, responsesOverloaded } from '../response/reply.js'
 import { parseIdempotencyKey, rejectConditions } from './conditions.js'
-import { RESPONSE_LOST, errorOf, invalidOperation } from './transaction-outcomes.js'
-import { conflict, consistency, idempotencyHeader, timingHeader } from './schemas.js'
+import { conflict, consistency, idempotencyHeader, resultLost, revision, timingHeader } from './schemas.js'
+import {
+  execute,
+  invalidOperation,
+  isWrite,
+  RESPONSE_LOST,
+  writeCommitted,
+  writeError,
+  writeResult
+} from './transaction-outcomes.js'
+import type { Outcome } from './transaction-outcomes.js'
+import {
+  BATCH_BODY_BYTES_MAX,
+  BATCH_FORM,
+  COMMANDS_FORM,
+  parseBody,
+  parseTransaction,
+  parseTransactionList,
+  TRANSACTIONS_FORM
+} from './transaction-parser.js'
+import type { BodyForm, TransactionRequest } from './transaction-parser.js'
+import {
+  batchResponseSchema,
+  batchSchema,
+  commandsSchema,
+  invalidSchema,
+  lineSchema,
+  repliesSchema,
+  transactionsSchema
+} from './transaction-schemas.js'
+import { type QueryOptions, TransactionStream } from './transaction-stream.js'
 
-export type BatchOptions = Required<Pick<StoreOptions, 'timeoutMs' | 'consistency'>>
+/**
+ * The largest factor by which JSON escaping can expand a string: a control character becomes six bytes, such as
+ * `\u0001`.
+ */
+const JSON_GROWTH_MAX = 6
+/**
+ * The bytes reserved for a write's reply in each of its first three attempts. If the reply does not fit, the write is
+ * rolled back and retried with the next size; the fourth attempt has no such limit. The first size is too small to
+ * count against the response budget.
+ */
+const REPLY_BYTES_STEPS = [2 * 1024, 64 * 1024, 2 * 1024 * 1024]
 
-const queryFields = formFields('timeout', 'consistency')
+const QUERY_FIELDS = formFields('timeout', 'consistency')
+const COMMANDS_QUERY_FIELDS = formFields('timeout')
 
-export const batchRoutes: Route[] = [
+export const transactionRoutes: Route[] = [
   {
     id: 'batch',
     endpoint: 'POST /v1/batch',
@@ -48,65 +82,83 @@ export const batchRoutes: Route[] = [
       409: jsonResponse('An operation is impossible. Nothing was changed.', invalidSchema),
       412: conflict
     },
+    serve: (exchange) => serveTransaction(exchange, queryBytes(exchange.query), BATCH_FORM)
+  },
+  {
+    id: 'transactions',
+    endpoint: 'POST /v1/transactions',
+    need: 'read',
+    summary: 'Run many independent transactions, each at most once',
+    description: 'Each is like an atomic batch, and succeeds or fails alone. They run in no particular order.',
+    fields: { timeout, consistency },
+    body: { content: { 'application/json': transactionsSchema } },
+    responses: { 200: { description: 'A line for each transaction, in any order.', items: { [NDJSON]: lineSchema } } },
     serve(exchange) {
-      batch(exchange, queryBytes(exchange.query))
+      if (exchange.header('idempotency-key') !== undefined)
+        return exchange.fail(badRequest('Idempotency-Key', 'is for one transaction; give each a slot instead').detail)
+      withRequest(exchange, queryBytes(exchange.query), TRANSACTIONS_FORM, parseTransactionList, (list, options) =>
+        exchange.runInOrder(MANY_KEYS, () => new TransactionStream(exchange, list, options).start())
+      )
     }
+  },
+  {
+    id: 'commands',
+    endpoint: 'POST /v1/commands',
+    need: 'read',
+    summary: 'Run Redis commands, such as those on collections',
+    description: 'They run like a `MULTI`, on any keys of one database. No command blocks, and scripts are rejected.',
+    fields: { timeout },
+    headers: idempotencyHeader,
+    responses: {
+      200: jsonResponse('All have run.', s.union(repliesSchema, s.object({ revision, resultLost }))),
+      207: jsonResponse('Some replies are errors. The other commands have taken effect.', repliesSchema),
+      409: jsonResponse('With `rollback`: a command has failed. Nothing was changed.', invalidSchema),
+      412: conflict
+    },
+    body: { content: { 'application/json': commandsSchema } },
+    serve: (exchange) => serveTransaction(exchange, queryBytes(exchange.query), COMMANDS_FORM)
   }
 ]
 
-/**
- * `POST /v1/batch`. The body is JSON, also if it is labelled as a form or as text, which is what `curl -d` and `fetch`
- * do.
- */
-export function batch(exchange: BaseExchange, query: Buffer): void {
-  const options = batchOptions(exchange, query)
-  if (options instanceof RequestError) return exchange.fail(options.detail)
-  const { timeoutMs, consistency } = options
-  const idempotencyKey = parseIdempotencyKey(exchange)
-  if (idempotencyKey instanceof RequestError) return exchange.fail(idempotencyKey.detail)
-  withBatchBody(exchange, parseBatch, (parsed) => {
-    const isAtomic = parsed.onFailure === 'abort'
-    if (!isAtomic && idempotencyKey !== undefined)
-      return exchange.fail(badRequest('Idempotency-Key', 'needs an atomic batch').detail)
-    // A non-atomic batch is authorized as a whole first. Otherwise a partly forbidden batch would be partly executed.
-    const forbidden = isAtomic ? undefined : authorizeTransaction(exchange.principal, parsed)
-    if (forbidden !== undefined) return exchange.fail(forbidden)
-    exchange.runInOrder(onlyKey(parsed), () => {
-      if (isAtomic)
-        runAtomic(exchange, idempotencyKey === undefined ? parsed : { ...parsed, idempotencyKey }, {
-          timeoutMs,
-          consistency,
-          onTrace: exchange.onTrace,
-          connectionAgeMs: exchange.connectionAgeMs
-        })
-      else runEach(exchange, parsed, { timeoutMs, consistency })
-    })
-  })
-}
-
-/** Parses `timeout` and `consistency` from the query of a request that has transactions in its body. */
-export function batchOptions(exchange: BaseExchange, query: Buffer): BatchOptions | RequestError {
-  const fields = rejectConditions(exchange, 'a batch has its conditions in "checks"') ?? parseForm(query, queryFields)
-  if (fields instanceof RequestError) return fields
-  const timeoutMs = checkTimeout(fields[0], exchange.shared.options.timeoutMsDefault)
-  if (timeoutMs instanceof RequestError) return timeoutMs
-  const consistency = checkConsistency(fields[1])
-  return consistency instanceof RequestError ? consistency : { timeoutMs, consistency }
-}
-
-/** Reads and parses a JSON body with transactions. Calls `use`, unless the request is rejected. */
-export function withBatchBody<Parsed>(
+/** Parses the query and the body of any of the routes. Calls `use`, unless the request is rejected. */
+function withRequest<Parsed>(
   exchange: BaseExchange,
-  parse: (body: Buffer) => Parsed | RequestError,
-  use: (parsed: Parsed) => void
+  query: Buffer,
+  form: BodyForm,
+  parse: (fields: JsonFields) => Parsed | RequestError,
+  use: (parsed: Parsed, options: QueryOptions) => void
 ): void {
-  const contentType = exchange.header('content-type')
-  const error = validateFormat('json', contentType, exchange.header('content-encoding'))
-  if (error !== undefined) return exchange.fail(error.detail)
-  exchange.withBody(Math.min(BATCH_BODY_BYTES_MAX, exchange.shared.bodies.max), (body) => {
-    const parsed = validateCharset(contentType, 'json', body) ?? parse(body)
-    if (parsed instanceof RequestError) exchange.fail(parsed.detail)
-    else use(parsed)
+  const inQuery =
+    rejectConditions(exchange, 'a transaction has its conditions in "checks"') ??
+    parseForm(query, form === COMMANDS_FORM ? COMMANDS_QUERY_FIELDS : QUERY_FIELDS)
+  if (inQuery instanceof RequestError) return exchange.fail(inQuery.detail)
+  const timeoutMs = checkTimeout(inQuery[0], exchange.shared.options.timeoutMsDefault)
+  if (timeoutMs instanceof RequestError) return exchange.fail(timeoutMs.detail)
+  const consistency = checkConsistency(inQuery[1])
+  if (consistency instanceof RequestError) return exchange.fail(consistency.detail)
+  const parseJson = (body: Buffer): Parsed | RequestError => {
+    const fields = parseBody(body, form)
+    return fields instanceof RequestError ? fields : parse(fields)
+  }
+  withJsonBody(exchange, BATCH_BODY_BYTES_MAX, parseJson, (parsed) => use(parsed, { timeoutMs, consistency }))
+}
+
+/** Serves a request that is one transaction: a batch, or Redis commands. */
+export function serveTransaction(exchange: BaseExchange, query: Buffer, form = BATCH_FORM): void {
+  const key = parseIdempotencyKey(exchange)
+  if (key instanceof RequestError) return exchange.fail(key.detail)
+  const parse = (fields: JsonFields): TransactionRequest | RequestError =>
+    parseTransaction(fields, form, key && { key, sequence: undefined })
+  withRequest(exchange, query, form, parse, (request, { timeoutMs, consistency }) => {
+    if ('steps' in request || request.onFailure === 'abort')
+      return exchange.runInOrder(onlyKey(request), () => {
+        const { onTrace, connectionAgeMs } = exchange
+        runAtomic(exchange, request, { timeoutMs, consistency, onTrace, connectionAgeMs })
+      })
+    // A non-atomic batch is authorized as a whole first. Otherwise a partly forbidden batch would be partly executed.
+    const forbidden = authorizeTransaction(exchange.principal, request)
+    if (forbidden !== undefined) return exchange.fail(forbidden)
+    exchange.runInOrder(onlyKey(request), () => runEach(exchange, request, { timeoutMs, consistency }))
   })
 }
 
@@ -114,74 +166,87 @@ export function withBatchBody<Parsed>(
  * Returns the key of a batch that has one operation and checks no other key, such as a compare-and-set, and otherwise
  * `MANY_KEYS`. With the key known, pipelined batches for different keys need not wait for each other.
  */
-function onlyKey({ checks, operations }: Batch): Uint8Array {
+function onlyKey(request: TransactionRequest): Uint8Array {
+  if ('steps' in request) return MANY_KEYS
+  const { checks, operations } = request
   const first = operations[0]?.key
   if (first === undefined || operations.length > 1) return MANY_KEYS
   return checks.every(({ key }) => Buffer.compare(key, first) === 0) ? first : MANY_KEYS
 }
 
-const ageHeaders = ({ consistency }: StoreOptions, ageMsMax: number): Header[] =>
+const ageHeaders = ({ consistency }: StoreOptions, ageMsMax = 0): Header[] =>
   consistency === 'local' ? ['X-Max-Age-Ms', ageMsMax] : []
 
-function runAtomic(exchange: BaseExchange, transaction: Transaction, options: StoreOptions): void {
-  exchange.api.store.transact(
-    transaction,
-    options,
-    exchange.awaitResponse((response) => {
-      if (response.kind !== 'committed') return exchange.fail(errorOf(transaction, response))
-      const { revision, results } = response
-      const resultLost = (): void => {
-        exchange.succeedJson(`{"revision":${revision},${RESPONSE_LOST}}`)
-      }
-      if (results === undefined) return resultLost()
-      const { bytes } = writeCommitted(new JsonWriter().ascii('{'), revision, results).ascii('}')
-      if (!exchange.hasResponseBudget(bytes.length) && transaction.operations.some(isWriting)) return resultLost()
-      exchange.succeed(bytes, jsonHeaders, ageHeaders(options, response.ageMsMax))
-    })
-  )
+/**
+ * Runs a transaction and responds. The replies to commands that write may hold popped elements, so they must not be
+ * dropped for lack of memory after the commit. Instead, such commands are rolled back if their replies exceed the
+ * reserved memory, and retried with more.
+ * @param attempt the index in `REPLY_BYTES_STEPS`
+ */
+function runAtomic(exchange: BaseExchange, request: TransactionRequest, options: StoreOptions, attempt = 0): void {
+  const { client, shared } = exchange
+  const isReserved = 'steps' in request && isWrite(request)
+  const replyBytesMax = isReserved ? REPLY_BYTES_STEPS[attempt] : undefined
+  const heldBytes = attempt === 0 ? 0 : JSON_GROWTH_MAX * (replyBytesMax ?? STEP_OUTPUT_BYTES_MAX.write)
+  if (heldBytes > 0 && !shared.responses.takeOrAll(client, heldBytes)) return exchange.fail(responsesOverloaded)
+  execute(exchange, isReserved ? { ...request, replyBytesMax } : request, options, (outcome) => {
+    if (heldBytes > 0) shared.responses.release(client, heldBytes)
+    if (exchange.settled) return
+    if (outcome.kind === 'failed')
+      return outcome.isFull === true
+        ? runAtomic(exchange, request, options, attempt + 1)
+        : exchange.fail(outcome.detail)
+    const { bytes } = writeCommitted(new JsonWriter().ascii('{'), outcome).ascii('}')
+    if (!isReserved && !exchange.hasResponseBudget(bytes.length) && isWrite(request))
+      return exchange.succeedJson(`{"revision":${outcome.revision},${RESPONSE_LOST}}`)
+    const status = outcome.replies?.some(isError) === true ? 207 : 200
+    exchange.succeed(bytes, jsonHeaders, ageHeaders(options, outcome.ageMsMax), status, isReserved)
+  })
 }
 
 /** The outcome of one operation of a batch that is not atomic. `result` is undefined if the response was lost. */
-type Outcome =
-  | { readonly revision: Revision; readonly result: OperationResult | undefined }
-  | { readonly error: KvErrorDetail }
+type OperationOutcome = { readonly revision: Revision; readonly result: OperationResult | undefined } | KvErrorDetail
 
 /**
  * Runs a batch that is not atomic. If any operation fails, the status is 207, and that operation has an error in place
  * of its result.
  */
-function runEach(exchange: BaseExchange, { database, operations }: Batch, options: StoreOptions): void {
-  const outcomes = new Array<Outcome>(operations.length)
-  const groups = groupOperations(database, operations)
+function runEach(exchange: BaseExchange, batch: Transaction, options: StoreOptions): void {
+  const outcomes = new Array<OperationOutcome>(batch.operations.length)
+  const groups = groupOperations(batch)
   let leftCount = groups.length
   let readBytes = 0
   let ageMsMax = 0
-  function outcomeOf(response: TransactionResponse, place: number, index: number): Outcome {
-    if (response.kind !== 'committed') return { error: errorOf({ checks: [] }, response) }
-    ageMsMax = Math.max(ageMsMax, response.ageMsMax)
-    const result = response.results?.[place]
-    if (result?.kind === 'invalid') return { error: invalidOperation(index, result.reason) }
+  function outcomeOf(outcome: Outcome, place: number, index: number): OperationOutcome {
+    if (outcome.kind === 'failed') return outcome.detail
+    ageMsMax = Math.max(ageMsMax, outcome.ageMsMax ?? 0)
+    const result = outcome.results?.[place]
+    if (result?.kind === 'invalid') return invalidOperation(index, result.reason)
     const sizeBytes = result?.kind === 'value' ? result.value.length : 0
-    if (readBytes + sizeBytes > TRANSACTION_SIZE_BYTES_MAX)
-      return { error: invalidOperation(index, 'result_too_large') }
+    if (readBytes + sizeBytes > TRANSACTION_SIZE_BYTES_MAX) return invalidOperation(index, 'result_too_large')
     readBytes += sizeBytes
-    return { revision: response.revision, result }
+    return { revision: outcome.revision, result }
+  }
+  function respond(): void {
+    const json = new JsonWriter().ascii('{"results":[')
+    for (const [index, outcome] of outcomes.entries()) {
+      if (index > 0) json.ascii(',')
+      if ('code' in outcome) writeError(json, outcome)
+      else if (outcome.result === undefined) json.ascii(`{"revision":${outcome.revision},${RESPONSE_LOST}}`)
+      else writeResult(json, index, outcome.result, outcome.revision)
+    }
+    const { bytes } = json.ascii(']}')
+    if (!exchange.hasResponseBudget(bytes.length) && isWrite(batch))
+      return exchange.fail({ code: 'write_unknown', reason: 'this node has no capacity for the results of the batch' })
+    const status = outcomes.some((outcome) => 'code' in outcome) ? 207 : 200
+    exchange.succeed(bytes, jsonHeaders, ageHeaders(options, ageMsMax), status)
   }
   for (const indexes of groups) {
-    const transaction: Transaction = {
-      database,
-      checks: [],
-      operations: indexes.map((index) => operations[index]!),
-      onFailure: 'continue'
-    }
-    exchange.api.store.transact(
-      transaction,
-      options,
-      exchange.awaitResponse((response) => {
-        for (const [place, index] of indexes.entries()) outcomes[index] = outcomeOf(response, place, index)
-        if (--leftCount === 0) respondWithOutcomes(exchange, operations, outcomes, ageHeaders(options, ageMsMax))
-      })
-    )
+    const operations = indexes.map((index) => batch.operations[index]!)
+    execute(exchange, { ...batch, operations }, options, (outcome) => {
+      for (const [place, index] of indexes.entries()) outcomes[index] = outcomeOf(outcome, place, index)
+      if (--leftCount === 0) respond()
+    })
   }
 }
 
@@ -189,82 +254,11 @@ function runEach(exchange: BaseExchange, { database, operations }: Batch, option
  * Splits a non-atomic batch into transactions, and returns the operation indexes of each. In database 0 there is one
  * transaction per key, which keeps that key's operations in order. Any other database gets a single transaction.
  */
-function groupOperations(database: number, operations: readonly Operation[]): number[][] {
+function groupOperations({ database, operations }: Transaction): number[][] {
   const byKey = new Map<string, number[]>()
   for (const [index, { key }] of operations.entries()) {
-    const name = database > 0 ? '' : Buffer.from(key).toString('latin1')
+    const name = database > 0 ? '' : keyText(key)
     byKey.set(name, [...(byKey.get(name) ?? []), index])
   }
   return [...byKey.values()]
-}
-
-function respondWithOutcomes(
-  exchange: BaseExchange,
-  operations: readonly Operation[],
-  outcomes: readonly Outcome[],
-  headers: readonly Header[]
-): void {
-  const json = new JsonWriter().ascii('{"results":[')
-  for (const [index, outcome] of outcomes.entries()) {
-    if (index > 0) json.ascii(',')
-    if ('error' in outcome) writeError(json, outcome.error)
-    else if (outcome.result === undefined) json.ascii(`{"revision":${outcome.revision},${RESPONSE_LOST}}`)
-    else writeResult(json, index, outcome.result, outcome.revision)
-  }
-  const { bytes } = json.ascii(']}')
-  if (!exchange.hasResponseBudget(bytes.length) && operations.some(isWriting))
-    return exchange.fail({ code: 'write_unknown', reason: 'this node has no capacity for the results of the batch' })
-  exchange.succeed(bytes, jsonHeaders, headers, outcomes.some((outcome) => 'error' in outcome) ? 207 : 200)
-}
-
-const writeError = (json: JsonWriter, detail: KvErrorDetail): JsonWriter =>
-  json.text(JSON.stringify({ error: errorObject(detail) }))
-
-/** Appends the fields of a committed transaction's response. */
-export function writeCommitted(
-  json: JsonWriter,
-  revision: Revision,
-  results: readonly OperationResult[] | undefined
-): JsonWriter {
-  json.ascii('"revision":').integer(revision)
-  if (results === undefined) return json.ascii(`,${RESPONSE_LOST}`)
-  json.ascii(',"results":[')
-  for (const [index, result] of results.entries())
-    writeResult(json.ascii(index === 0 ? '' : ','), index, result, revision)
-  return json.ascii(']')
-}
-
-/**
- * Writes the result of one operation of a transaction as JSON.
- * @param revision the transaction's revision
- */
-function writeResult(json: JsonWriter, index: number, result: OperationResult, revision: Revision): JsonWriter {
-  switch (result.kind) {
-    case 'value':
-      return json
-        .ascii('{')
-        .value(result.value)
-        .ascii(',"revision":')
-        .integer(result.revision)
-        .expiresAt(result.expiresAtMs)
-        .ascii('}')
-    case 'collection':
-      return json
-        .ascii(`{"type":"${result.type}","revision":${result.revision}`)
-        .expiresAt(result.expiresAtMs)
-        .ascii('}')
-    case 'missing':
-      return json.ascii('{"missing":true}')
-    case 'set':
-      return json.ascii('{"revision":').integer(revision).expiresAt(result.expiresAtMs).ascii('}')
-    case 'delete':
-      return json.ascii(`{"deleted":${result.deleted}}`)
-    // The sum is a string, because many JSON parsers round numbers beyond 2^53.
-    case 'add':
-      return json.ascii(`{"value":"${result.sum}"`).expiresAt(result.expiresAtMs).ascii('}')
-    case 'expiry':
-      return json.ascii('{"revision":').integer(result.revision).expiresAt(result.expiresAtMs).ascii('}')
-    case 'invalid':
-      return writeError(json, invalidOperation(index, result.reason))
-  }
 }

@@ -1,7 +1,8 @@
-/** The body and the responses of `POST /v1/batch`, for the OpenAPI document. `transaction-parser.ts` parses the body. */
+/** The bodies and responses of the transaction routes, for the OpenAPI document. `transaction-parser.ts` parses them. */
 import * as v from 'valibot'
 import {
   OPERATION_NAMES,
+  TIME_MS_MAX,
   type OperationName,
   TRANSACTION_OPERATION_COUNT_MAX,
   allowsExpiry,
@@ -9,6 +10,7 @@ import {
 } from '../../../../protocols/kv/index.js'
 import { s } from '../declaration/index.js'
 import { resultLost, collectionType, expiresAt, keyInJson, revision, ttl, ttlSeconds, valueInJson } from './schemas.js'
+import { SESSION_PATTERN, SLOT_MAX, TRANSACTION_COUNT_MAX } from './transaction-parser.js'
 
 const limited = (items: s.Schema): s.Schema => v.pipe(s.array(items), v.maxLength(TRANSACTION_OPERATION_COUNT_MAX))
 
@@ -25,7 +27,7 @@ const batchExample = {
   ]
 }
 
-export const checkSchema = s.named(
+const checkSchema = s.named(
   'Check',
   s.union(
     s.object({ ...keyInJson, absent: s.boolean() }),
@@ -61,7 +63,7 @@ function operation(op: OperationName): s.Schema {
 const operationSchema = s.named('Operation', s.union(...OPERATION_NAMES.map(operation)))
 
 /** The fields that a batch shares with a transaction of `POST /v1/transactions`. */
-export const transactionFields = {
+const transactionFields = {
   db: s.optional(s.database),
   checks: s.optional(limited(checkSchema)),
   operations: s.optional(limited(operationSchema))
@@ -81,7 +83,7 @@ export const batchSchema = s.namedObject(
   batchExample
 )
 
-export const resultSchema = s.named(
+const resultSchema = s.named(
   'Result',
   s.union(
     s.object({ ...valueInJson, revision, expiresAt }, 'Of `get`.'),
@@ -106,10 +108,104 @@ export const batchResponseSchema = s.named(
   )
 )
 
-export const errorReply = s.optional(s.string('Only for a Redis command: its error reply.'))
+const errorReply = s.optional(s.string('Only for a Redis command: its error reply.'))
 
 export const invalidSchema = s.namedObject('Invalid', {
   error: s.errorDetailSchema,
   operation: s.integer('The index of the operation that is impossible.'),
   reply: errorReply
 })
+
+const argumentSchema = s.named('Argument', s.union(s.string(), s.number(), s.object({ base64: s.string() })))
+const commandListSchema = s.array(s.array(argumentSchema), 'Each has its name first.')
+
+export const commandsSchema = s.namedObject(
+  'Commands',
+  {
+    db: transactionFields.db,
+    checks: s.optional(s.array(checkSchema, 'As in a batch, but not of values. At most 128 without `rollback`.')),
+    commands: commandListSchema,
+    rollback: s.optional(s.boolean('Default false. True: the first command that fails undoes the others.'))
+  },
+  undefined,
+  {
+    commands: [
+      ['HSET', 'user:1', 'name', 'Ada'],
+      ['HGETALL', 'user:1']
+    ]
+  }
+)
+
+export const repliesSchema = s.namedObject('Replies', {
+  revision,
+  replies: s.array(
+    v.unknown(),
+    'One for each command, as in RESP2: null, a number, a string, a list or `{"error":…}`. Bytes that are not UTF-8 are `{"base64":…}`, and an integer beyond 2^53 is a string.'
+  )
+})
+
+const optionalInteger = (least: number, most: number, description: string): s.Schema =>
+  s.optional(s.described(s.integerBetween(least, most), description))
+
+const listedSchema = s.object({
+  slot: optionalInteger(0, SLOT_MAX, 'For a write. A slot has one unfinished write at most.'),
+  sequence: optionalInteger(
+    1,
+    Number.MAX_SAFE_INTEGER,
+    'Higher for each new write in the slot, and the same for a retry.'
+  ),
+  deadline: optionalInteger(
+    0,
+    TIME_MS_MAX,
+    'With a slot: the Unix time in ms after which the write is not applied, at most five minutes ahead.'
+  ),
+  ...transactionFields,
+  checks: s.optional(s.array(checkSchema, 'At most 128, unless there are `commands`.')),
+  commands: s.optional(
+    s.described(commandListSchema, 'In place of `operations`: as in `POST /v1/commands` with `rollback`.')
+  )
+})
+
+export const transactionsSchema = s.namedObject(
+  'Transactions',
+  {
+    session: s.optional(
+      s.described(
+        v.pipe(v.string(), v.regex(SESSION_PATTERN)),
+        'A random name that the client has chosen. Slots need it.'
+      )
+    ),
+    transactions: v.pipe(s.array(listedSchema), v.minLength(1), v.maxLength(TRANSACTION_COUNT_MAX))
+  },
+  undefined,
+  {
+    session: 'Zk3vQ1x8TnW5bYp0aLcE7g',
+    transactions: [
+      { slot: 0, sequence: 1, operations: [{ op: 'add', key: 'visits' }] },
+      { db: 1, operations: [{ op: 'get', key: 'greeting' }] }
+    ]
+  }
+)
+
+const index = s.integer('The position of the transaction in the request.')
+export const lineSchema = s.named(
+  'TransactionLine',
+  s.union(
+    s.object({ index, revision, results: s.array(resultSchema) }),
+    s.object({
+      index,
+      revision,
+      replies: s.array(v.unknown(), 'As in `POST /v1/commands`, but an integer beyond 2^53 is `{"integer":"…"}`.')
+    }),
+    s.object({ index, revision, resultLost }),
+    s.object({
+      index,
+      error: s.errorDetailSchema,
+      check: s.optional(s.integer('The index of the check that has failed.')),
+      revision: s.optional(s.integer('The revision of its key, or 0 if the key is absent.')),
+      operation: s.optional(s.integer('The index of the operation that is impossible.')),
+      timeMs: s.optional(s.integer('With `untimely`: the time of the partition, as Unix time in ms.')),
+      reply: errorReply
+    })
+  )
+)

@@ -1,32 +1,16 @@
-/** `POST /v1/transactions`: many independent transactions in one request, with a line of the response for each. */
-import * as v from 'valibot'
-import { isReadOnly, returnsValue, TIME_MS_MAX, type Transaction } from '../../../../protocols/kv/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
-import { hasWrites } from '../../../core/redis/index.js'
-import type { TransactionResponse } from '../../../ports/index.js'
-import { type CommandRequest, type CommandResult, decodeCommandResponse } from '../../commands/index.js'
-import { ResponseStream, SharedChunk, type StreamOwner } from '../response/response-stream.js'
+import { returnsValue } from '../../../../protocols/kv/index.js'
+import type { StoreOptions } from '../../../ports/index.js'
+import type { Exchange } from '../exchange.js'
+import { RequestError } from '../request/request-error.js'
 import { errorText, statusByCode } from '../response/error-status.js'
 import { JsonWriter } from '../response/json-writer.js'
-import { responsesOverloaded, lineHeaders, NDJSON, requestsOverloaded } from '../response/reply.js'
-import { MANY_KEYS } from '../connection/pipeline-sequencer.js'
-import { type Route, s, timeout } from '../declaration/index.js'
-import type { Exchange } from '../exchange.js'
-import { queryBytes } from '../request/form.js'
-import { badRequest, RequestError } from '../request/request-error.js'
-import { type BatchOptions, batchOptions, withBatchBody, writeCommitted } from './transaction-routes.js'
-import { checkSchema, errorReply, resultSchema, transactionFields } from './transaction-schemas.js'
-import { commandListSchema, formatCommitted } from './commands-route.js'
-import { errorOf } from './transaction-outcomes.js'
-import { resultLost, consistency, revision } from './schemas.js'
-import {
-  type TransactionBatchRequest,
-  parseTransaction,
-  parseTransactions,
-  SESSION_PATTERN,
-  SLOT_MAX,
-  TRANSACTION_COUNT_MAX
-} from './transactions-request.js'
+import { responsesOverloaded, lineHeaders, requestsOverloaded } from '../response/reply.js'
+import { ResponseStream, SharedChunk, type StreamOwner } from '../response/response-stream.js'
+import { execute, isWrite, type Outcome, writeCommitted } from './transaction-outcomes.js'
+import { parseListed, type TransactionList, type TransactionRequest } from './transaction-parser.js'
+
+export type QueryOptions = Required<Pick<StoreOptions, 'timeoutMs' | 'consistency'>>
 
 /**
  * Result lines are buffered for up to this many ms while the request's slower transactions finish. Then the response
@@ -45,113 +29,25 @@ const STEP_COUNT = 128
  */
 const WINDOW = { first: 64, min: 4 }
 
-const bodySchema = s.namedObject(
-  'Transactions',
-  {
-    session: s.optional(
-      s.described(
-        v.pipe(v.string(), v.regex(SESSION_PATTERN)),
-        'A random name that the client has chosen. Slots need it.'
-      )
-    ),
-    transactions: v.pipe(
-      s.array(
-        s.object({
-          slot: s.optional(
-            s.described(s.integerBetween(0, SLOT_MAX), 'For a write. A slot has one unfinished write at most.')
-          ),
-          sequence: s.optional(
-            s.described(
-              s.integerBetween(1, Number.MAX_SAFE_INTEGER),
-              'Higher for each new write in the slot, and the same for a retry.'
-            )
-          ),
-          deadline: s.optional(
-            s.described(
-              s.integerBetween(0, TIME_MS_MAX),
-              'With a slot: the Unix time in ms after which the write is not applied, at most five minutes ahead.'
-            )
-          ),
-          ...transactionFields,
-          checks: s.optional(s.array(checkSchema, 'At most 128, unless there are `commands`.')),
-          commands: s.optional(
-            s.described(commandListSchema, 'In place of `operations`: as in `POST /v1/commands` with `rollback`.')
-          )
-        })
-      ),
-      v.minLength(1),
-      v.maxLength(TRANSACTION_COUNT_MAX)
-    )
-  },
-  undefined,
-  {
-    session: 'Zk3vQ1x8TnW5bYp0aLcE7g',
-    transactions: [
-      { slot: 0, sequence: 1, operations: [{ op: 'add', key: 'visits' }] },
-      { db: 1, operations: [{ op: 'get', key: 'greeting' }] }
-    ]
-  }
-)
+const KEEPS_ALIVE = { getsKeepAlives: true }
 
-const index = s.integer('The position of the transaction in the request.')
-const lineSchema = s.named(
-  'TransactionLine',
-  s.union(
-    s.object({ index, revision, results: s.array(resultSchema) }),
-    s.object({
-      index,
-      revision,
-      replies: s.array(v.unknown(), 'As in `POST /v1/commands`, but an integer beyond 2^53 is `{"integer":"…"}`.')
-    }),
-    s.object({ index, revision, resultLost }),
-    s.object({
-      index,
-      error: s.errorDetailSchema,
-      check: s.optional(s.integer('The index of the check that has failed.')),
-      revision: s.optional(s.integer('The revision of its key, or 0 if the key is absent.')),
-      operation: s.optional(s.integer('The index of the operation that is impossible.')),
-      timeMs: s.optional(s.integer('With `untimely`: the time of the partition, as Unix time in ms.')),
-      reply: errorReply
-    })
-  )
-)
+const taggedInteger = (integer: bigint): unknown => ({ integer: String(integer) })
 
-export const transactionsRoutes: Route[] = [
-  {
-    id: 'transactions',
-    endpoint: 'POST /v1/transactions',
-    need: 'read',
-    summary: 'Run many independent transactions, each at most once',
-    description: 'Each is like an atomic batch, and succeeds or fails alone. They run in no particular order.',
-    fields: { timeout, consistency },
-    body: { content: { 'application/json': bodySchema } },
-    responses: { 200: { description: 'A line for each transaction, in any order.', items: { [NDJSON]: lineSchema } } },
-    serve(exchange) {
-      const options = batchOptions(exchange, queryBytes(exchange.query))
-      if (options instanceof RequestError) return exchange.fail(options.detail)
-      if (exchange.header('idempotency-key') !== undefined)
-        return exchange.fail(badRequest('Idempotency-Key', 'is for one transaction; give each a slot instead').detail)
-      withBatchBody(exchange, parseTransactions, (request) => {
-        exchange.runInOrder(MANY_KEYS, () => {
-          new TransactionBatchRunner(exchange, request, options).start()
-        })
-      })
-    }
-  }
-]
-
-/** Runs the transactions of one request. Each counts as a request of its own against the client's limits. */
-class TransactionBatchRunner implements StreamOwner {
+/**
+ * Runs the transactions of one `POST /v1/transactions`, and responds with a line for each. Each counts as a request of
+ * its own against the client's limits.
+ */
+export class TransactionStream implements StreamOwner {
   readonly #exchange: Exchange
-  readonly #request: TransactionBatchRequest
-  readonly #options: BatchOptions
+  readonly #request: TransactionList
+  readonly #options: QueryOptions
   readonly #deadlineMs: number
   /** The index of the next transaction to parse. */
   #nextIndex = 0
   /**
    * Transactions that return values, and wait to begin because the concurrency limit for those (`#window`) is reached.
    */
-  readonly #waiting: Array<{ readonly index: number; readonly transaction: Transaction | CommandRequest }> = []
+  readonly #waiting: Array<{ readonly index: number; readonly transaction: TransactionRequest }> = []
   #runningCount = 0
   /**
    * How many of the running transactions return values, which can make their results large. `#window` limits this
@@ -166,7 +62,7 @@ class TransactionBatchRunner implements StreamOwner {
   #stream: ResponseStream | undefined
   #isTurnDue = false
 
-  constructor(exchange: Exchange, request: TransactionBatchRequest, options: BatchOptions) {
+  constructor(exchange: Exchange, request: TransactionList, options: QueryOptions) {
     this.#exchange = exchange
     this.#request = request
     this.#options = options
@@ -246,8 +142,7 @@ class TransactionBatchRunner implements StreamOwner {
       // The first transaction is not counted against the client's rate limit here, because the HTTP request itself
       // already was.
       const excess = index === 0 ? undefined : this.#exchange.client.countRequest(nowMs)
-      const transaction =
-        excess === undefined ? parseTransaction(transactions[index], session) : new RequestError(excess)
+      const transaction = excess === undefined ? parseListed(transactions[index], session) : new RequestError(excess)
       if (transaction instanceof RequestError) this.#writeError(index, transaction.detail)
       else if ('steps' in transaction || transaction.operations.some(returnsValue))
         this.#waiting.push({ index, transaction })
@@ -259,12 +154,10 @@ class TransactionBatchRunner implements StreamOwner {
     }
   }
 
-  #begin(index: number, transaction: Transaction | CommandRequest, isReading: boolean, nowMs: number): void {
+  #begin(index: number, transaction: TransactionRequest, isReading: boolean, nowMs: number): void {
     const exchange = this.#exchange
     const { client } = exchange
     const { requests } = exchange.shared.gate.limits
-    const error = 'steps' in transaction ? exchange.checkClientLeft() : undefined
-    if (error !== undefined) return this.#writeError(index, error)
     const leftMs = Math.ceil(this.#deadlineMs - nowMs)
     if (leftMs <= 0 || !requests.take(client, 1)) return this.#writeError(index, requestsOverloaded)
     this.#runningCount++
@@ -275,59 +168,30 @@ class TransactionBatchRunner implements StreamOwner {
     const options = {
       timeoutMs: timeoutMs - leftMs < COLLECT_MS ? timeoutMs : leftMs,
       consistency,
-      connectionAgeMs: nowMs - exchange.connection.acceptedAtMs
+      connectionAgeMs: nowMs - exchange.connection.acceptedAtMs,
+      connection: KEEPS_ALIVE
     }
-    const { store } = exchange.api
-    if ('steps' in transaction)
-      store.run(
-        transaction,
-        { ...options, connection: { hasLeft: () => exchange.hasLeft(), getsKeepAlives: true } },
-        exchange.awaitResponse((response) => {
-          if (!exchange.settled) this.#writeReplies(index, transaction, decodeCommandResponse(transaction, response))
-          this.#complete(isReading)
-        })
-      )
-    else
-      store.transact(
-        transaction,
-        options,
-        exchange.awaitResponse((response) => {
-          if (!exchange.settled) this.#writeResponse(index, transaction, response)
-          this.#complete(isReading)
-        })
-      )
+    execute(exchange, transaction, options, (outcome) => {
+      requests.release(client, 1)
+      this.#runningCount--
+      if (isReading) this.#readingCount--
+      if (exchange.settled) return
+      this.#writeOutcome(index, transaction, outcome)
+      if (this.#lines.size >= COLLECT_BYTES || this.#stream?.hasCapacity() === true) this.#flush()
+      this.#proceed()
+    })
   }
 
-  #complete(isReading: boolean): void {
-    const { client, shared, settled } = this.#exchange
-    shared.gate.limits.requests.release(client, 1)
-    this.#runningCount--
-    if (isReading) this.#readingCount--
-    if (settled) return
-    if (this.#lines.size >= COLLECT_BYTES || this.#stream?.hasCapacity() === true) this.#flush()
-    this.#proceed()
-  }
-
-  #writeResponse(index: number, transaction: Transaction, response: TransactionResponse): void {
-    if (response.kind !== 'committed') return this.#writeError(index, errorOf(transaction, response))
+  #writeOutcome(index: number, transaction: TransactionRequest, outcome: Outcome): void {
+    if (outcome.kind === 'failed') return this.#writeError(index, outcome.detail)
     const start = this.#lines.size
-    writeCommitted(this.#beginLine(index), response.revision, response.results).ascii('}\n')
+    writeCommitted(this.#beginLine(index), outcome, taggedInteger).ascii('}\n')
     if (this.#admitLine(start)) return
-    if (isReadOnly(transaction)) this.#writeError(index, responsesOverloaded)
-    else writeCommitted(this.#beginLine(index), response.revision, undefined).ascii('}\n')
-  }
-
-  #writeReplies(index: number, { steps }: CommandRequest, result: CommandResult): void {
-    if (result.kind === 'failed') return this.#writeError(index, result.detail)
-    const start = this.#lines.size
-    const json = formatCommitted(result, (integer) => ({ integer: String(integer) }))
-    this.#beginLine(index).text(json.slice(1)).ascii('\n')
-    if (this.#admitLine(start)) return
-    if (!hasWrites(steps)) this.#writeError(index, responsesOverloaded)
+    if (!isWrite(transaction)) this.#writeError(index, responsesOverloaded)
     // The replies may have a popped element, which a retry gets from the slot's record.
-    else if (steps[0].idempotency !== undefined)
+    else if ('steps' in transaction && transaction.steps[0].idempotency !== undefined)
       this.#writeError(index, { code: 'write_unknown', reason: 'this node has no capacity for its replies; retry it' })
-    else writeCommitted(this.#beginLine(index), result.revision, undefined).ascii('}\n')
+    else writeCommitted(this.#beginLine(index), { kind: 'committed', revision: outcome.revision }).ascii('}\n')
   }
 
   /**
