@@ -134,7 +134,8 @@ function runProgram(
     const result = decodeCommandResponse(request, response)
     if (result.kind === 'committed') return callback({ kind: 'committed', replies: result.replies?.map(toRawReply) })
     const { detail } = result
-    if (detail.code === 'condition_failed') callback({ kind: 'conflict' })
+    if (detail.code === 'condition_failed')
+      callback({ kind: 'conflict', check: detail.check, revision: detail.revision })
     else if (detail.code === 'operation_invalid')
       callback({ kind: 'rolled-back', command: detail.operation, message: detail.reason })
     else fail(detail)

@@ -25,7 +25,7 @@ import type {
   ReadOptions,
   SetExpiryOptions
 } from './types.js'
-import { checkScope, resultLost, decodeEntry, fenceChecks, fenceError, decodeSum } from './view.js'
+import { checkScope, resultLost, decodeEntry, fenceChecks, rejectLostFence, decodeSum } from './view.js'
 import type { View } from './view.js'
 
 /** What has been added to a transaction, through any of its views. */
@@ -159,8 +159,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
       const response = await handle.transact(transaction, parseRequestOptions(given))
       const { revision } = response
       if (response.kind === 'conflict') {
-        const fence = fences[response.check]
-        if (fence !== undefined) throw fenceError(fence.key)
+        rejectLostFence(fences, response)
         return { ok: false, check: response.check - fences.length, revision }
       }
       // The response to a retried transaction may lack the operations' results. That is an error, except for `set`,

@@ -61,14 +61,16 @@ export interface OperationResult {
   readonly deleted?: boolean | undefined
 }
 
+/** The check with this index failed, and nothing has run. `revision` is that of its key, or 0 if the key is absent. */
+type Conflict = { readonly kind: 'conflict'; readonly check: number; readonly revision: number }
+
 export type TransactionResponse =
   /**
    * The transaction was committed. `results` is undefined if this was a retry, and the cluster has not kept the results
    * of the original attempt.
    */
   | { readonly kind: 'committed'; readonly revision: number; readonly results: readonly OperationResult[] | undefined }
-  /** The check with this index failed. `revision` is that of its key, or 0 if the key is absent. */
-  | { readonly kind: 'conflict'; readonly check: number; readonly revision: number }
+  | Conflict
 
 /** A Redis command: its name, and then its arguments. */
 export type Command = readonly [name: string, ...Bytes[]]
@@ -90,8 +92,7 @@ export interface Program {
 export type ProgramResponse =
   /** `replies` is undefined if this was a retry, and the cluster has not kept the replies of the original attempt. */
   | { readonly kind: 'committed'; readonly replies: readonly RawReply[] | undefined }
-  /** A check has failed, and no command has run. */
-  | { readonly kind: 'conflict' }
+  | Conflict
   /** The command with this index replied with an error, such as `WRONGTYPE …`. The earlier ones were rolled back. */
   | { readonly kind: 'rolled-back'; readonly command: number; readonly message: string }
 

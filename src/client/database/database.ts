@@ -65,7 +65,7 @@ import type {
   WatchOptions,
   WriteOptions
 } from './types.js'
-import { resultLost, decodeEntry, fenceChecks, fenceError, decodeSum, wrongType } from './view.js'
+import { resultLost, decodeEntry, fenceChecks, rejectLostFence, decodeSum, wrongType } from './view.js'
 import type { View } from './view.js'
 import { Watch } from './watch.js'
 
@@ -622,8 +622,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   ): Promise<{ readonly revision: number; readonly results: readonly OperationResult[] | undefined }> {
     const { handle, database } = this.#view
     const { key } = operation
-    const checks: Check[] = [...fenceChecks(database, given)]
-    const [fence] = checks
+    const fences = fenceChecks(database, given)
+    const checks: Check[] = [...fences]
     checkNotUndefined(given, 'ifAbsent', 'give true or false')
     checkNotUndefined(given, 'ifRevision', 'give a revision, or 0 if the key must not exist: entry?.revision ?? 0')
     if (checkBoolean('options.ifAbsent', given.ifAbsent)) checks.push({ key, absent: true })
@@ -631,7 +631,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       checks.push({ key, revision: checkInteger('options.ifRevision', given.ifRevision, 0) })
     const response = await handle.transact({ database, checks, operations: [operation] }, parseRequestOptions(given))
     if (response.kind === 'committed') return response
-    if (fence !== undefined && response.check === 0) throw fenceError(fence.key)
+    rejectLostFence(fences, response)
     const state = response.revision === 0 ? 'does not exist' : `is at revision ${response.revision}`
     throw unchangedError(
       'condition_failed',

@@ -1,5 +1,5 @@
 import { invalidArgument, checkKey, checkNotUndefined, checkInteger, mustBe } from './arguments.js'
-import type { OperationResult, Program, StoredEntry } from './backend.js'
+import type { OperationResult, Program, ProgramResponse, StoredEntry, TransactionResponse } from './backend.js'
 import { quoteKey } from './bytes.js'
 import type { Bytes } from './bytes.js'
 import type { Encoding } from './encodings.js'
@@ -62,8 +62,12 @@ export function fenceChecks(database: number, given: FenceOptions): Program['che
   return [{ key, revision: checkInteger('options.fence.token', fence.token, 1) }]
 }
 
-export const fenceError = (key: Bytes): GoKeyDbError =>
-  unchangedError('lock_lost', `the lock ${quoteKey(key)} is no longer held; nothing was changed`)
+/** @throws {GoKeyDbError} `lock_lost` if the response is a conflict at one of `fences` */
+export function rejectLostFence(fences: Program['checks'], response: TransactionResponse | ProgramResponse): void {
+  const fence = response.kind === 'conflict' ? fences[response.check] : undefined
+  if (fence !== undefined)
+    throw unchangedError('lock_lost', `the lock ${quoteKey(fence.key)} is no longer held; nothing was changed`)
+}
 
 export const resultLost = (
   why = 'it had to be sent again, and the cluster has not kept its result',

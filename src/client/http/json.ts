@@ -147,7 +147,8 @@ export function argumentJson(argument: Bytes, isCompact: boolean): string | Json
 export function parseProgramResponse(json: JsonObject): ProgramResponse {
   const { reply, replies } = json
   if (typeof reply === 'string') return { kind: 'rolled-back', command: readNumber(json, 'operation'), message: reply }
-  if (parseTransactionResponse(json).kind === 'conflict') return { kind: 'conflict' }
+  const response = parseTransactionResponse(json)
+  if (response.kind === 'conflict') return response
   return { kind: 'committed', replies: Array.isArray(replies) ? replies.map(parseReply) : undefined }
 }
 

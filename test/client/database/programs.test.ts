@@ -81,8 +81,9 @@ for (const [isRemote, partitions] of [
           ]
           expect.equal(await run([], checks), committed())
           expect.is((await run([change], checks)).kind, 'committed')
-          expect.equal(await run([], checks), { kind: 'conflict' })
-          expect.equal(await run([change], checks), { kind: 'conflict' })
+          const conflict = { kind: 'conflict', check: 1, revision: Number(await reply('REVISION', 'r')) }
+          expect.equal(await run([], checks), conflict)
+          expect.equal(await run([change], checks), conflict)
         }
       })
 

@@ -147,11 +147,33 @@ suite('a transaction', ({ test }) => {
   test('that always conflicts ends with an error that names its keys', async () => {
     const db = scripted({
       run: ({ isReadOnly }) =>
-        Promise.resolve(isReadOnly ? { kind: 'committed', replies: [1, 'a'] } : { kind: 'conflict' })
+        Promise.resolve(
+          isReadOnly ? { kind: 'committed', replies: [1, 'a'] } : { kind: 'conflict', check: 0, revision: 2 }
+        )
     })
     const failed = db.transaction(async (tx) => tx.set('k', `${await tx.get('k')}!`), { timeout: 1 })
     await rejects(failed, 'contended', /\("k"\) were changed during each of \d+ attempts/)
   })
+
+  for (const isStale of [false, true])
+    test(`whose lock is lost does not run again, if its reads are ${isStale ? 'stale' : 'current'}`, async () => {
+      let [attempts, revision] = [0, 1]
+      const db = scripted({
+        run: ({ checks }) =>
+          Promise.resolve(
+            checks.length === 0
+              ? { kind: 'committed', replies: [(revision += Number(isStale)), 'a'] }
+              : { kind: 'conflict', check: 0, revision: 0 }
+          )
+      })
+      const fence = { key: 'lock', database: 0, token: 7 }
+      const failed = db.transaction(
+        async (tx) => tx.set('k', `${await tx.get('k')} ${await tx.has('k')} ${++attempts}`),
+        { fence }
+      )
+      await rejects(failed, 'lock_lost', /"lock"/)
+      expect.is(attempts, 1)
+    })
 
   test('whose commit has an unknown outcome does not run again', async () => {
     let attempts = 0

@@ -6,7 +6,7 @@ import { commandError } from '../commands.js'
 import { GoKeyDbError, isTemporary, withCallerStack } from '../errors.js'
 import { resolveAll } from '../maybe-promise.js'
 import type { MaybePromise } from '../maybe-promise.js'
-import { checkScope } from '../view.js'
+import { checkScope, rejectLostFence } from '../view.js'
 import type { Scope } from '../view.js'
 
 /** The maximum number of distinct reads of a transaction, and also of its writes. */
@@ -167,15 +167,18 @@ export class Attempt {
   /**
    * Applies the writes, if all reads are still current and the fences hold.
    * @returns false after a conflict
-   * @throws {GoKeyDbError} if a write has failed, which rolls back the others
+   * @throws {GoKeyDbError} if a write has failed, which rolls back the others; `lock_lost` if a fence does not hold
    */
   async commit(fences: Program['checks']): Promise<boolean> {
+    // The callback must not run again if its lock is lost.
+    if (this.#isStale && fences.length > 0) rejectLostFence(fences, await this.#query(fences, []))
     if (this.#isStale || (!this.hasWrites && fences.length === 0)) return this.validate()
     const { handle, database } = this.#scope
     const encoded = await resolveAll(this.#writes.map(({ commands }) => commands))
     const commands = encoded.flat()
     const checks = [...fences, ...this.#checks.values()]
     const response = await handle.run({ database, checks, commands, isReadOnly: !this.hasWrites }, this.#options)
+    rejectLostFence(fences, response)
     if (response.kind !== 'rolled-back') return response.kind === 'committed'
     const { toError = commandError } = encoded.flatMap((each, at) => each.map(() => this.#writes[at]!))[
       response.command

@@ -6,7 +6,7 @@ import { abortError, closedError, unchangedError } from '../errors.js'
 import type { GoKeyDbError } from '../errors.js'
 import { abortable, conflictBackoffMs, nowMs, sleep, within } from '../time.js'
 import type { FenceOptions } from '../types.js'
-import { fenceChecks, fenceError } from '../view.js'
+import { fenceChecks } from '../view.js'
 import type { View } from '../view.js'
 import { Attempt } from './attempt.js'
 import { Transaction } from './transaction.js'
@@ -46,11 +46,7 @@ export async function runTransaction<Value, Input, Result>(
     }
     // A first attempt yields to this client's queued retries, which new transactions would otherwise starve.
     if (isFirst && updates.isBusy(database, attempt.updatedKeys)) return undefined
-    if (await attempt.commit(fences)) return { result }
-    if (fences[0] === undefined) return undefined
-    const { kind } = await handle.transact({ database, checks: fences, operations: [] }, requestOptions)
-    if (kind === 'conflict') throw fenceError(fences[0].key)
-    return undefined
+    return (await attempt.commit(fences)) ? { result } : undefined
   }
 
   let last = new Attempt(view, requestOptions)
