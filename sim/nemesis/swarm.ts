@@ -76,16 +76,15 @@ export function combineProfiles(seed: string, names: readonly ProfileName[], opt
   const [first, ...others] = selectRows(names)
   assert(first?.generate !== undefined, 'a row that only decorates must follow all rows that generate')
   let scenario = first.generate(seed, options)
-  if (others.length === 0) return scenario
+  if (others.length === 0) return retargetSteps(scenario)
   const nodes = Math.max(...others.map(({ nodesMin = 1 }) => nodesMin))
   if (scenario.nodes < nodes) scenario = first.generate(seed, { ...options, nodes })
   for (const { name, decorate } of others) {
     assert(decorate !== undefined, `--${name} cannot be added to --${first.name}`)
     scenario = decorate(seed, scenario, options)
   }
-  // `retargetSteps` maps out-of-range partition ids to existing partitions. Skip it if the added flags only replace the
-  // disk model or turn on the circuit relay. A seed then produces the same steps with and without those flags, so the
-  // runs can be compared.
-  if (others.some(({ name }) => name !== 'segments' && name !== 'circuit-relay')) scenario = retargetSteps(scenario)
-  return { ...scenario, about: `${scenario.about} With ${others.map(({ name }) => `--${name}`).join(' ')}.` }
+  return {
+    ...retargetSteps(scenario),
+    about: `${scenario.about} With ${others.map(({ name }) => `--${name}`).join(' ')}.`
+  }
 }

@@ -3,7 +3,6 @@ import { createJobs } from '../../sim/cli/command.js'
 import { formatReplayCommand, runJob, buildScenario } from '../../sim/cli/jobs.js'
 import type { Job } from '../../sim/cli/jobs.js'
 import { combineProfiles, drawScenario, losingScenario, PROFILES, validateProfiles } from '../../sim/nemesis/index.js'
-import { retargetSteps } from '../../sim/nemesis/steps.js'
 import { readScenario, writeScenario } from '../../sim/scenario/index.js'
 import { expect, suite } from '../harness.js'
 import { SUITES } from '../suites.js'
@@ -65,7 +64,7 @@ suite("the simulator's profiles", ({ test }) => {
         if (second === 'small') continue // may change nothing: some scenarios are small already
         const isChanged = ['1', '2', '3', '4'].some((seed) => {
           const [before, after] = [[first], [first, second]].map((names) => ({
-            ...retargetSteps(combineProfiles(seed, names, OPTIONS)),
+            ...combineProfiles(seed, names, OPTIONS),
             about: ''
           }))
           return JSON.stringify(before) !== JSON.stringify(after)
