@@ -5,7 +5,7 @@ import { option, parseOptions } from '../../support/options.js'
 import { exitWithoutNamespaces } from '../checks.js'
 
 /** The last change of formats. After a release, make this its tag. */
-const FROM_DEFAULT = 'ef4b023c3'
+const FROM_DEFAULT = '5c247748e'
 
 export const OPTIONS_USAGE = `  --minutes N    repeats the list of faults for so long; with 0, it runs once
   --faults N     injects exactly so many faults
