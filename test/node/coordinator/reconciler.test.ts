@@ -142,7 +142,7 @@ suite('a master whose slave has no usable replica', ({ test }) => {
       isMaster,
       isDamaged: !isMaster,
       retiredIndex: undefined,
-      prefer() {},
+      executor: { touch: () => ({ setPreferred() {} }) },
       machine: { slice: undefined, sliceVersion: 0, keyCount: 0 },
       group: {
         configuration: { index: toLogIndex(1), voters: [toMemberId(1)], learners: [toMemberId(2)] },
@@ -219,7 +219,7 @@ suite('the report that is sent when a learner is added', ({ test }) => {
     const replica = {
       partition: toPartitionId(0),
       isMaster: true,
-      prefer() {},
+      executor: { touch: () => ({ setPreferred() {} }) },
       machine: { slice: undefined, sliceVersion: 0, keyCount: 0 },
       group,
       changeConfiguration: ({ member }: { readonly member: number }) => {
@@ -276,7 +276,7 @@ suite('a new master', ({ test }) => {
       ({
         partition: toPartitionId(0),
         isMaster: true,
-        prefer() {},
+        executor: { touch: () => ({ setPreferred() {} }) },
         machine: { slice: undefined, sliceVersion: 0, keyCount: 0 },
         changeConfiguration: ({ kind, member }: { readonly kind: string; readonly member: number }) => {
           steps.push(`${kind} ${member}`)
@@ -313,7 +313,14 @@ suite('the report that is sent when a learner is promoted', ({ test }) => {
       group.configuration = { index: 6, voters: [1, 2, 3], learners: [] }
       return { kind: 'accepted' }
     }
-    const replica = { partition: 0, isMaster: true, prefer() {}, machine: {}, group, changeConfiguration }
+    const replica = {
+      partition: 0,
+      isMaster: true,
+      executor: { touch: () => ({ setPreferred() {} }) },
+      machine: {},
+      group,
+      changeConfiguration
+    }
     const reports: GroupPlacement[] = []
     reconcilerWith(
       () => {},
