@@ -8,7 +8,7 @@ const OWN_WORDS =
  * Messages that may have the prefix `ERR` although they match `OWN_WORDS`, because they are never the reply to a write
  * that Redis would execute.
  */
-const ALLOWED = /unknown subcommand|CONFIG SET|no eviction|sentinel|value must between/i
+const ALLOWED = /unknown subcommand|cluster support disabled|CONFIG SET|no eviction|sentinel|value must between/i
 
 const findSilentErrors = (source: string): string[] =>
   (source.match(/['"`]-?ERR .*/g) ?? []).filter((text) => OWN_WORDS.test(text) && !ALLOWED.test(text))

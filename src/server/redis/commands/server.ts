@@ -102,7 +102,7 @@ function cluster(args: Args, context: Context): Reply {
   if (word(args[0]) === 'keyslot') return keySlot(args, context)
   // Begins with Redis' wording, because clients match on it.
   throw new CommandError(
-    'ERR This instance has cluster support disabled. Connect to any node as to a single Redis. Only CLUSTER KEYSLOT is available.'
+    'ERR This instance has cluster support disabled. Connect to any node as to a single Redis. GoKeyDB has CLUSTER KEYSLOT.'
   )
 }
 
