@@ -17,6 +17,9 @@ jobs:
           - name: long
           - name: many-seeds
           - name: mutants
+          - name: ui
+            packages: chromium fonts-liberation
     uses: ./.github/workflows/suite.yml
     with:
       name: ${{ matrix.name }}
+      packages: ${{ matrix.packages }}
