@@ -29,7 +29,7 @@ export class WatchMultiplexer {
   async *watch(
     query: string,
     signal: AbortSignal,
-    watchAlone: () => AsyncIterable<StoreEvent, void>
+    watchAlone: () => AsyncGenerator<StoreEvent, void>
   ): AsyncGenerator<StoreEvent, void> {
     if (query.length > WATCH_QUERY_BYTES_MAX) return yield* watchAlone()
     const attempts = new RetryTracker('read', this.#nodes.timeoutMs)
