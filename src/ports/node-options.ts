@@ -61,7 +61,7 @@ export type NodeOrigin =
 /** What a node needs of the invite that it was started with. */
 export interface OwnInvite {
   readonly clusterId: ClusterId
-  /** The members that the invite names. The node takes its first map from one of them. */
+  /** The members that the invite names. The node takes its first map from one of them, or a newer one. */
   readonly members: readonly PeerId[]
   readonly proof: InviteProof
 }

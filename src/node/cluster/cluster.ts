@@ -266,7 +266,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
    */
   #trusts(peer: PeerId, epoch?: Epoch): boolean {
     if (this.handshakes.helloOf(peer)?.hasNoReplicas === true) return false
-    if (this.#trust.trusts(peer, this.#nowMs)) {
+    if (this.entry.isNamedByNewerInvite(peer) || this.#trust.trusts(peer, this.#nowMs)) {
       if (epoch !== undefined && (epoch >= this.#announced.epoch || !this.isBehind))
         this.#announced = { epoch, atMs: this.#node.turn.nowMs }
       return true

@@ -116,6 +116,7 @@ export class PeerAuthorizer {
     this.#invited.delete(peer)
     if (map === undefined || this.isTrusted(peer)) return 'accept'
     if (isRevoked(map, peer)) return { code: 'revoked', reason: REVOKED_TEXT }
+    if (this.isNamedByNewerInvite(peer)) return 'accept'
     const error = this.#validateInvite(map, peer, hello.invite)
     if (error === undefined && hello.hasNoReplicas === true) this.#invited.add(peer)
     if (error === undefined) return 'accept'
@@ -176,6 +177,17 @@ export class PeerAuthorizer {
       certificate.signature
     )
     return isSigned && this.#isHolder(map, peer, proof) ? 'accept' : notInvited(FORGED)
+  }
+
+  /**
+   * Whether this node's own invite is newer than its map, and names the peer as a member. A rejected attempt to join
+   * leaves a map behind, whose members may all be gone when the node returns with a new invite.
+   */
+  isNamedByNewerInvite(peer: PeerId): boolean {
+    const { map } = this.#node.cluster
+    const invite = this.#invite
+    if (map === undefined || invite === undefined || invite.proof.certificate.epoch <= map.epoch) return false
+    return this.mayAdopt(peer, map)
   }
 
   /**
