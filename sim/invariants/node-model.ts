@@ -31,6 +31,8 @@ export interface MapView {
   initial(partition: number): readonly number[]
   /** The names of a partition's replicas; empty if the map has no such partition. */
   replicas(partition: number): readonly string[]
+  /** How many other members may keep a spare replica, because the map lists too few replicas. */
+  spareCountMax(partition: number): number
 }
 
 /** The invariant checks' model of one node: what is durable on its disk, independent of the running process. */

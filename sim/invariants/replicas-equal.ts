@@ -50,7 +50,7 @@ export function compareReplicas(map: MapView, disks: ReadonlyMap<string, ReadDis
     { id: SYSTEM_PARTITION, range: undefined, merge: undefined }
   ]) {
     let first: { readonly node: string; readonly position: string; readonly entries: readonly DiskEntry[] } | undefined
-    for (const node of map.replicas(id)) {
+    for (const node of holdersOf(map, disks, id)) {
       const read = disks.get(node)
       if (read === undefined) continue
       const report = (text: string): void => {
@@ -80,15 +80,29 @@ export function compareReplicas(map: MapView, disks: ReadonlyMap<string, ReadDis
       if (text !== undefined) report(`compared with ${first.node}, ${text}`)
     }
   }
-  for (const [node, read] of disks) differences.push(...findLeftovers(map, node, read))
+  for (const [node, read] of disks) differences.push(...findLeftovers(map, disks, node, read))
   return differences
+}
+
+/** The nodes on which the map places a partition, and then those with a spare replica, which must be equal too. */
+function holdersOf(map: MapView, disks: ReadonlyMap<string, ReadDisk>, id: PartitionId): readonly string[] {
+  const placed = map.replicas(id)
+  const others = [...disks].flatMap(([node, read]) =>
+    placed.includes(node) || read(single(replicaStateKey(id))).length === 0 ? [] : node
+  )
+  return [...placed, ...others.slice(0, map.spareCountMax(id))]
 }
 
 /**
  * Finds leftovers on a node's disk: records of partitions that no longer exist, and data that belong to none of its
  * replicas.
  */
-function findLeftovers(map: MapView, node: string, read: ReadDisk): ReplicaDifference[] {
+function findLeftovers(
+  map: MapView,
+  disks: ReadonlyMap<string, ReadDisk>,
+  node: string,
+  read: ReadDisk
+): ReplicaDifference[] {
   const over = new Map<PartitionId, string>()
   for (const { key } of read(metaRange())) {
     const meta = parseMetaKey(key)
@@ -106,7 +120,7 @@ function findLeftovers(map: MapView, node: string, read: ReadDisk): ReplicaDiffe
     text: `its partition no longer exists, but there still is ${what}`
   }))
   for (const { id, range } of map.partitions) {
-    const [stray] = map.replicas(id).includes(node) ? [] : readData(read, range)
+    const [stray] = holdersOf(map, disks, id).includes(node) ? [] : readData(read, range)
     if (stray !== undefined)
       remains.push({ partition: id, node, text: `it has no replica, but there still is ${describeKey(stray.key)}` })
     const [replaced] = readData(

@@ -1,5 +1,7 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
+import { goalOf } from '../../src/core/cluster-map/index.js'
+import { PLACED_BY_FILE } from '../../protocols/cluster/index.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
 import type { MapView } from '../invariants/node-model.js'
 
@@ -18,6 +20,9 @@ export function viewMap(map: ClusterMap): MapView {
     map.partitions.map((partition) => [partition.id as number, { ...partition, names: namesOf(partition.replicas) }])
   )
   const systemVoters = namesOf(map.systemVoters)
+  const groups = map.plan === undefined ? [] : goalOf(map.plan).groups
+  const replicaCount =
+    map.replicaCount === PLACED_BY_FILE ? Math.max(0, ...groups.map(({ length }) => length)) : map.replicaCount
   return {
     epoch: map.epoch,
     initialPartitionCount: map.initialPartitionCount,
@@ -32,6 +37,7 @@ export function viewMap(map: ClusterMap): MapView {
     initial: (partition) =>
       partition === SYSTEM_PARTITION ? map.systemInitialVoters : (partitions.get(partition)?.initialVoters ?? []),
     replicas: (partition) =>
-      partition === SYSTEM_PARTITION ? systemVoters : (partitions.get(partition)?.names ?? noNames)
+      partition === SYSTEM_PARTITION ? systemVoters : (partitions.get(partition)?.names ?? noNames),
+    spareCountMax: (partition) => Math.max(0, replicaCount - (partitions.get(partition)?.replicas.length ?? Infinity))
   }
 }
