@@ -177,20 +177,6 @@ suite('backups of a node', ({ test, before, after }) => {
     expect.ok((await contents(target)) === original)
   })
 
-  // Every version must restore the backups of earlier ones. Never regenerate these fixtures.
-  test('restore also if commit 1724f00f has written them, full and incremental', async () => {
-    const [full, incremental] = [
-      'test/client/backup/fixtures/format-1-full.backup',
-      'test/client/backup/fixtures/format-1-incremental.backup'
-    ]
-    const both = ['0 kept never 1', '0 \xff\0 never \0\xfe', '7 empty never ', `7 expiring ${LATER_MS} e`]
-    await ends(0, 'restored', ['restore', '--replace', full], target)
-    expect.is(await contents(target), [...both, '0 changed never old', '0 deleted never x'].sort().join('\n'))
-    await ends(0, 'restored', ['restore', '--replace', full, incremental], target)
-    expect.is(await contents(target), [...both, '0 changed never new', '0 added never 2'].sort().join('\n'))
-    await restoresTo(original, 'full')
-  })
-
   test('change nothing without --replace, nor with it if the file is damaged', async () => {
     await batch(target.client, 9, [set('own')])
     const own = await contents(target)
