@@ -290,7 +290,7 @@ export class VirtualTransport implements Transport, EndOwner {
     }
     const failedDirectly = (reason: string, refused: boolean): void => {
       if (!this.#network.hasRelays || peer.waiting !== waiting) return failed(reason, refused)
-      // As in the real transport, a refusal is reported at once, because failover waits for it.
+      // As in the real transport, "connection refused" is reported at once, because failover waits for it.
       if (refused && !peer.wasRelayed) failed(reason, true)
       this.#dialThrough(this.#relayCandidates(), peer, () => {
         failed(reason, false)
