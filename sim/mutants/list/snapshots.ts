@@ -184,5 +184,16 @@ export const snapshotMutants: readonly Mutant[] = [
     ],
     scenario: 'new-member-crashes',
     seedsMax: 1000
+  },
+  {
+    id: 'retired-data-stays',
+    area: 'snapshots',
+    about: "A retired replica's log is deleted, but its data is not.",
+    breaks: 'a node keeps no data of a partition of which it has no replica',
+    file: 'src/node/replicas/retired-replica-cleaner.ts',
+    find: 'stateRanges(partition, buckets, this.#node.doubleBuffer.now)])',
+    replace: 'stateRanges(partition, undefined, this.#node.doubleBuffer.now)])',
+    seedsMax: 40,
+    scenarioKind: 'moving'
   }
 ]
