@@ -33,8 +33,8 @@ createServer((request, response) => {
     db.incr(argument).then(
       (sum) => response.end(String(sum)),
       (error: unknown) => {
-        const { outcome, message } = error as GoKeyDbError
-        response.writeHead(503).end(JSON.stringify({ outcome, message }))
+        const { code, outcome, message } = error as GoKeyDbError
+        response.writeHead(503).end(JSON.stringify({ code, outcome, message }))
       }
     )
 }).listen(Number(PORT), '127.0.0.1', () => console.log('serving'))

@@ -59,8 +59,10 @@ export class Counters implements Clients {
       for (const key of new Set(this.#keys)) checkCounter(key, Number(await db.get(key)), this.calls)
       await db.close()
     }
-    const failedCount = this.calls.filter(({ error }) => error !== undefined).length
-    return `${this.calls.length - failedCount} increments counted once, ${failedCount} calls failed`
+    const errors = this.calls.flatMap(({ error }) => error ?? [])
+    const codes = errors.map(({ code }) => code as string)
+    const counts = [...new Set(codes)].map((code) => `, ${codes.filter((each) => each === code).length} ${code}`)
+    return `${this.calls.length - errors.length} increments counted once, ${errors.length} calls failed${counts.join('')}`
   }
 
   /** Does not wait for calls in flight, which may last until an old instance has exited. */
