@@ -46,7 +46,8 @@ interface DirectedLink {
   disturbedUs: number
 }
 
-type LinkSample = Record<State, boolean> & { readonly stamp: number }
+/** `hasReconnected`: the two processes have had more than one connection. */
+type LinkSample = Record<State | 'hasReconnected', boolean> & { readonly stamp: number }
 
 /** The channels on which a lost frame can delay a message: pub/sub itself, and the handshake's channel. */
 const isWatched = (channel: ChannelName): boolean => channel === 'pubsub' || channel === 'cluster'
@@ -170,8 +171,10 @@ export class LinkStateTracker {
       else {
         const noticeUs = isIndirect && state === 'apart' ? CATCH_UP_US : SAMPLE_EVERY_US
         // A link state seen in the first sample counts as having always held. Later states count only after `noticeUs`,
-        // in which a node learns of existing subscriptions; at the start there are none.
-        spans.push({ stamp: sample.stamp, fromUs: this.sampledUs < 0 ? -Infinity : nowUs + noticeUs, untilUs: nowUs })
+        // in which a node learns of existing subscriptions; at the start there are none. A reconnection before the
+        // first sample may have lost a handshake, so such a link has to catch up like any other.
+        const hasAlwaysHeld = this.sampledUs < 0 && !(state === 'steady' && sample.hasReconnected)
+        spans.push({ stamp: sample.stamp, fromUs: hasAlwaysHeld ? -Infinity : nowUs + noticeUs, untilUs: nowUs })
       }
     }
   }
@@ -184,6 +187,7 @@ export class LinkStateTracker {
       isOpen && isResponsive(end) && isResponsive(end.other) && this.#isPrompt(at, of) && this.#isPrompt(of, at)
     return {
       stamp: own.connectionCount,
+      hasReconnected: own.connectionCount > 1,
       connected: isOpen,
       steady,
       apart: end === undefined && this.seen.get(at)?.awakeUs === this.#world.events.nowUs
@@ -205,6 +209,7 @@ export class LinkStateTracker {
       stamp:
         both.reduce((sum, { stamp }) => sum + stamp, 0) +
         members.reduce((sum, { node }) => sum + node.processNumber * 2 ** 20, 0),
+      hasReconnected: both.some((each) => each.hasReconnected),
       connected: all(both, 'connected'),
       steady: all(both, 'steady'),
       apart: all(near, 'steady') && all(far, 'apart')
