@@ -22,6 +22,8 @@ const ROLLED_BACK = `The disks of other members that had these writes were rolle
  * - At least one partition has a master. If others have none, the report says so, but the node is ready.
  * - It knows the cluster time, which many kinds of write need.
  * - If the node is new: no partition lacks replicas.
+ *
+ * Full disks do not count: a load balancer would drop every node, and with them the deletes that free space.
  */
 export function readinessReport(view: NodeView): ReadinessReport {
   const { cluster, replicas, commit } = view
