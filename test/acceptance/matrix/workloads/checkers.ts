@@ -16,7 +16,7 @@ export async function expectNoLoss(...args: Parameters<typeof findLost>): Promis
 export interface Increment {
   readonly key: string
   sum?: number
-  error?: Partial<Pick<GoKeyDbError, 'outcome' | 'message'>>
+  error?: Partial<Pick<GoKeyDbError, 'code' | 'outcome' | 'message'>>
 }
 
 /** Checks that each acknowledged increment of a counter was applied exactly once, and each rejected one never. */

@@ -60,7 +60,7 @@ export class Counters implements Clients {
       await db.close()
     }
     const errors = this.calls.flatMap(({ error }) => error ?? [])
-    const codes = errors.map(({ code }) => code as string)
+    const codes = errors.map(({ code }) => code)
     const counts = [...new Set(codes)].map((code) => `, ${codes.filter((each) => each === code).length} ${code}`)
     return `${this.calls.length - errors.length} increments counted once, ${errors.length} calls failed${counts.join('')}`
   }
