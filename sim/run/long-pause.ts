@@ -88,12 +88,16 @@ export class LongPause {
     if (stopsClock) paused.clock.skip(forUs)
     paused.onClockChanged()
     // The first attempts arrive now: from the accept queue, from an older connection, or by a retransmission on one.
+    const { processNumber } = paused
     let lastMs = 0
     for (const increment of buffered) {
       const delayMs = random.pick([0, 0, 1, 1000, 3000, random.chance(1, 30) ? RETRANSMISSION_MS_MAX : 8000])
       const isQueued = delayMs <= 1000 && random.chance(1, 2)
       lastMs = Math.max(lastMs, delayMs)
-      world.events.after(1000 * delayMs, () => this.#send(increment, paused, isQueued ? 0 : world.nowMs - pausedMs))
+      world.events.after(1000 * delayMs, () => {
+        // A node that was stopping may have restarted by now, and its sockets have ended with its process.
+        if (paused.processNumber === processNumber) this.#send(increment, paused, isQueued ? 0 : world.nowMs - pausedMs)
+      })
     }
     await world.run(lastMs + TIMEOUT_MS)
     await this.#checkServes(paused)
