@@ -124,12 +124,15 @@ export class TransactionParticipant {
   stop(): void {
     const { locks, replica } = this.#queue
     locks.proposed = undefined
+    locks.isPrepareWaiting = false
     for (const each of [...this.#prepares, ...this.#releases, this.#proposed])
       each?.work.settle(notMaster(replica.master))
   }
 
   /** Proposes the next entry, if there is one. To be called after the partition's other writes were submitted. */
   submit(nowMs: number): void {
+    const { replica, locks, programs, hasLongProgram } = this.#queue
+    locks.isPrepareWaiting = false
     this.#watchLock(nowMs)
     if (!this.hasWaiting) return
     const isTimely = ({ work }: Waiting<unknown>): boolean => {
@@ -139,7 +142,6 @@ export class TransactionParticipant {
     this.#releases = this.#releases.filter(isTimely)
     this.#prepares = this.#prepares.filter((each) => isTimely(each) && !this.#respondAtOnce(each, nowMs))
     if (this.#proposed !== undefined) return
-    const { replica, locks, hasLongProgram } = this.#queue
     const ownAt = this.#releases.findIndex(({ request }) => isSameLock(this.#lock?.id, lockIdOf(request)))
     if (ownAt >= 0) return this.#proposeRelease(ownAt)
     if (hasLongProgram || replica.holdsWrites(nowMs)) return
@@ -147,7 +149,10 @@ export class TransactionParticipant {
     if (this.#releases.length > 0) return this.#proposeRelease(0)
     if (this.#prepares.length === 0 || this.#lock !== undefined) return
     const yields = locks.releasedIndex === replica.group.lastIndex && this.#queue.writes.waitingCount > 0
-    if (!yields) this.#proposePrepare(nowMs)
+    if (yields) return
+    // The transaction might push an element after the client of a claim in flight has left.
+    locks.isPrepareWaiting = programs.awaitsClaim(this.#prepares[0]!.request)
+    if (!locks.isPrepareWaiting) this.#proposePrepare(nowMs)
   }
 
   /** Responds to a prepare that needs no log entry. @returns whether it has */

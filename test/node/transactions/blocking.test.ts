@@ -6,10 +6,14 @@ import { requestScaling, startGrownCluster, waitForPlanEnd } from '../scaling-wo
 import { awaitNoLocks, awaitReplies, execute, K0, K1, K2, K3, masterFor, requestOf } from '../two-phase-world.js'
 import { send, startPartitioned, type Call } from '../two-phase-world.js'
 
-function block(world: World, at: string, ...words: string[]): Call & { readonly cancel: () => void } {
+type BlockedCall = Call & { readonly cancel: () => void }
+
+const block = (world: World, at: string, ...words: string[]): BlockedCall => runBlocking(world, at, words, true)
+
+function runBlocking(world: World, at: string, words: string[], hasUntaggedKeys: boolean): BlockedCall {
   const { timeoutMs: waitMs, ...blocking } = PROGRAM_COMMANDS.get(words[0]!)!.blocking!(words.slice(1))!
   const step = requestOf(words).steps[0]!
-  const request = { database: 0, protocol: 2, step, waitMs, hasUntaggedKeys: true, ...blocking } as const
+  const request = { database: 0, protocol: 2, step, waitMs, hasUntaggedKeys, ...blocking } as const
   const call: Call = {}
   const cancel = world.node(at).driver!.store.runBlocking(request, OPTIONS, (given) => (call.reply = replyOf(given)))
   return Object.assign(call, { cancel })
@@ -154,5 +158,37 @@ suite('a blocking command across partitions', ({ test }) => {
       await expectWoken(world, taker, [K3, `job ${count}`])
       expect.is(mover.reply, `job ${count}`)
     }
+  })
+})
+
+suite('a transaction across partitions', ({ test }) => {
+  /** Offers `x` to a blocked command, whose claim then takes `delayMs` to arrive. */
+  async function delayClaim(delayMs: number): Promise<{ world: World; worker: BlockedCall }> {
+    const world = await startPartitioned('a')
+    const worker = runBlocking(world, 'a', ['blpop', K1, '0'], false)
+    await world.run(1000)
+    const { queue } = masterFor(world, K1)
+    const write = queue.write.bind(queue)
+    let isClaimed = false
+    queue.write = (work) => {
+      if (work.operation.op !== 'program' || work.operation.program.ticket === undefined) return write(work)
+      isClaimed = true
+      world.events.after(1000 * delayMs, () => write(work))
+    }
+    send(world, 'a', ['rpush', K1, 'x'])
+    expect.ok(await world.until(() => isClaimed, 1000))
+    return { world, worker }
+  }
+  const PUSH = ['eval', "return redis.call('lpush', KEYS[1], 'y')", '2', K1, K2]
+
+  test('pushes nothing between an offer and its claim, whose client may have left', async () => {
+    const { world, worker } = await delayClaim(150)
+    worker.cancel()
+    expect.equal(await awaitReplies(world, worker, send(world, 'a', PUSH)), [[K1, 'x'], 1])
+  })
+
+  test('does not wait for a claim after its offer has expired', async () => {
+    const { world } = await delayClaim(60_000)
+    await expectWoken(world, send(world, 'a', PUSH), 2)
   })
 })

@@ -31,6 +31,8 @@ export class LockWaitQueue {
   proposed: LockScope | undefined
   /** The last log index at the last release. While the log ends there, the resumed writes have not been proposed. */
   releasedIndex = -1
+  /** Whether a prepare waits for the claims of blocked commands. No new offer is made meanwhile, or it could starve. */
+  isPrepareWaiting = false
   readonly #queue: { readonly replica: Replica; readonly machine: KvMachine }
   readonly #owner: LockWaitOwner
   /** When each request began to wait, including the programs. Only for metrics. */

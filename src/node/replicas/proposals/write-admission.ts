@@ -132,7 +132,7 @@ export interface ProposingQueue {
   readonly replica: Replica
   readonly machine: KvMachine
   readonly clock: PartitionClock
-  readonly locks: Pick<LockWaitQueue, 'releasedIndex' | 'lock' | 'beginWait' | 'endWaits'>
+  readonly locks: Pick<LockWaitQueue, 'releasedIndex' | 'isPrepareWaiting' | 'lock' | 'beginWait' | 'endWaits'>
 }
 
 /** The write limits that all partitions of the node share. */

@@ -1,5 +1,6 @@
-import { BUCKET_COUNT, generationOfId, keyText, toBucket } from '../../../../base/index.js'
+import { BUCKET_COUNT, generationOfId, hasBucket, keyText, toBucket } from '../../../../base/index.js'
 import type { Bucket, PeerId } from '../../../../base/index.js'
+import type { LockScope } from '../../../../core/kv/index.js'
 import { bucketOf } from '../../../../core/placement/index.js'
 import { countUnread } from '../../../../core/redis/index.js'
 import type { Keyspace } from '../../../../core/redis/index.js'
@@ -67,11 +68,13 @@ export function waitScopeOf({ counts }: KvMachine, bucket: Bucket, database: num
   return counts.hasAllBuckets ? WHOLE_DATABASE : bucket
 }
 
-/** Whether a transaction across partitions has locked any key of a scope. */
-export function isScopeLocked(machine: KvMachine, scope: WaitScope): boolean {
-  if (machine.counts.lock === undefined || scope >= OTHER_DATABASES) return false
-  return scope === WHOLE_DATABASE || machine.isLocked(bucketOfScope(scope))
+/** Whether a lock of a transaction across partitions covers any key of a scope. */
+export function coversScope(lock: Pick<LockScope, 'buckets'> | undefined, scope: WaitScope): boolean {
+  if (lock === undefined || scope >= OTHER_DATABASES) return false
+  return scope === WHOLE_DATABASE || hasBucket(lock.buckets, bucketOfScope(scope))
 }
+
+export const isScopeLocked = (machine: KvMachine, scope: WaitScope): boolean => coversScope(machine.counts.lock, scope)
 
 /**
  * Whether a blocked command waits for keys of several buckets in a cluster with several partitions. A split has then
@@ -341,6 +344,12 @@ export class BlockedCommandTable {
   #openOffer(name: string, offer: Offer): void {
     this.#offers.set(name, offer)
     this.nextDeadlineMs = Math.min(this.nextDeadlineMs, offer.untilMs)
+  }
+
+  /** Whether an offer is open in a scope that `lock` covers. */
+  hasOfferUnder(lock: Pick<LockScope, 'buckets'>): boolean {
+    for (const { scope } of this.#offers.values()) if (coversScope(lock, scope)) return true
+    return false
   }
 
   /** The scopes whose programs have to wait until a blocked command has claimed the element offered to it. */

@@ -1,4 +1,5 @@
 import { toLongLivedBytes } from '../../../../base/index.js'
+import type { LockScope } from '../../../../core/kv/index.js'
 import { bucketOf } from '../../../../core/placement/index.js'
 import { UnknownTimeError } from '../../../../core/redis/index.js'
 import type { JobResult } from '../../../../core/redis/index.js'
@@ -19,6 +20,7 @@ import type { ProgramThrottle } from './program-throttle.js'
 import {
   BlockedCommandTable,
   bucketOfScope,
+  coversScope,
   isApart,
   isScopeLocked,
   READY,
@@ -148,15 +150,26 @@ export class ProgramQueue {
     const { nowMs } = this.#limits.services
     if (nowMs < this.#limits.programThrottle.pausedUntilMs) return 0
     const held = this.#heldScopes
-    const wakeCount = Number(
-      this.waiters.count > 0 && this.waiters.isDue(held, nowMs >= this.#mastership.gathersUntilMs)
-    )
+    const wakeCount = Number(this.waiters.count > 0 && this.waiters.isDue(held, this.#mayOffer(nowMs)))
     if (held === NO_SCOPES) return this.#programs.length + this.#longReads.length + wakeCount
     const { revision } = this.#queue.machine
     const due = this.#programs.filter(
       (work) => !held.has(this.waiters.scopeOf(work)) && !this.#mayExceedLimit(work, revision)
     )
     return due.length + Number(this.#findLongRead() >= 0) + wakeCount
+  }
+
+  #mayOffer(nowMs: number): boolean {
+    return nowMs >= this.#mastership.gathersUntilMs && !this.#queue.locks.isPrepareWaiting
+  }
+
+  /** Whether a blocked command has yet to take an offered element from the keys that `lock` would cover. */
+  awaitsClaim(lock: Pick<LockScope, 'buckets'>): boolean {
+    const { waiters } = this
+    return (
+      waiters.hasOfferUnder(lock) ||
+      this.#programs.some((work) => waiters.isTimely(work) && coversScope(lock, waiters.scopeOf(work)))
+    )
   }
 
   /** The scopes whose programs have to wait: for a blocked command's claim, or for the partition's lock. */
@@ -359,7 +372,7 @@ export class ProgramQueue {
     }
     this.#requeueClaims(batch, nowMs)
     for (const work of batch.lateClaims) claimed.add(waiters.scopeOf(work))
-    if (nowMs >= this.#mastership.gathersUntilMs && !this.hasLongProgram)
+    if (this.#mayOffer(nowMs) && !this.hasLongProgram)
       waiters.offer(batch.keyspaceOf, (scope) => held.has(scope) || claimed.has(scope), isMissingInput, nowMs)
     programThrottle.spend(batch.work.spent, nowMs)
     this.#propose(batch, waiters.count === 0 ? NO_SCOPES : waiters.heldScopes)
