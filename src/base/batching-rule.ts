@@ -23,6 +23,8 @@ export interface BatchingOptions {
 export class BatchingRule {
   readonly #options: BatchingOptions
   #waitingCount = 0
+  /** When the first of the waiting requests arrived, unless that was long after the newest batch had finished. */
+  #sinceMs = -Infinity
   #deadlineMs = Infinity
   #batch = 0
   #batchSize = 0
@@ -55,12 +57,20 @@ export class BatchingRule {
   /** When `isDue` must be called again, or Infinity if no request waits. A time in the past means in the next turn. */
   get nextDeadlineMs(): number {
     if (this.#waitingCount === 0) return Infinity
-    return Math.min(this.#deadlineMs, this.#finishedAtMs + this.#options.returnMsMax)
+    return Math.min(this.#deadlineMs, this.#returnEndsMs)
+  }
+
+  /** The time counts from the first client that returns, because a busy client process delays all its requests alike. */
+  get #returnEndsMs(): number {
+    return Math.max(this.#finishedAtMs, this.#sinceMs) + this.#options.returnMsMax
   }
 
   /** Sets the number of waiting requests. The first of them waits for at most `waitMsMax`. */
   setWaiting(count: number, waitMsMax: number, nowMs: number): void {
-    if (this.#waitingCount === 0) this.#deadlineMs = nowMs + waitMsMax
+    if (this.#waitingCount === 0) {
+      this.#sinceMs = nowMs < this.#finishedAtMs + waitMsMax ? nowMs : -Infinity
+      this.#deadlineMs = nowMs + waitMsMax
+    }
     if (count > this.#waitingCount) {
       this.#returningCount = Math.max(0, this.#returningCount - (count - this.#waitingCount))
       this.#hasProgress = true
@@ -74,10 +84,10 @@ export class BatchingRule {
     this.#hasProgress = false
     const count = this.#waitingCount
     if (count === 0) return false
-    const { clientCountMin, batchSizeMax, returnMsMax } = this.#options
+    const { clientCountMin, batchSizeMax } = this.#options
     const clientCount = count + this.#inFlightCount + this.#returningCount
     if (clientCount < clientCountMin || count >= Math.min(MOST * clientCount, batchSizeMax)) return true
-    return nowMs >= this.#deadlineMs || (!hasProgress && nowMs >= this.#finishedAtMs + returnMsMax)
+    return nowMs >= this.#deadlineMs || (!hasProgress && nowMs >= this.#returnEndsMs)
   }
 
   /** Starts a batch of all waiting requests. The clients of earlier batches no longer count. */

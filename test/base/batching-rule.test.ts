@@ -56,6 +56,20 @@ suite('the batching rule', ({ test }) => {
     expect.equal([rule.isDue(6), isDueWith(rule, 2, 7), rule.isDue(7)], [false, false, true])
   })
 
+  test('gives clients `returnMsMax` from the first that returns, if all are late', () => {
+    const rule = startBatch(20)
+    rule.finish(20, 1)
+    expect.equal([isDueWith(rule, 1, 10), rule.isDue(11), rule.nextDeadlineMs], [false, false, 14])
+    expect.ok(rule.isDue(14))
+  })
+
+  test('expects no client of a batch that finished long ago', () => {
+    const rule = startBatch(20)
+    rule.finish(20, 1)
+    isDueWith(rule, 1, 1 + WAIT_MS_MAX)
+    expect.ok(rule.isDue(1 + WAIT_MS_MAX))
+  })
+
   test('waits for a stuck batch once, until the deadline of the first request', () => {
     const rule = startBatch(20)
     expect.equal([isDueWith(rule, 1, 5), isDueWith(rule, 2, 24), isDueWith(rule, 3, 25)], [false, false, true])
