@@ -182,8 +182,8 @@ export const snapshotMutants: readonly Mutant[] = [
         replace: 'return this.failure === undefined'
       }
     ],
-    scenario: 'new-member-crashes',
-    seedsMax: 1000
+    scenario: 'read-error',
+    seedsMax: 20
   },
   {
     id: 'retired-data-stays',

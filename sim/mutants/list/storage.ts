@@ -268,8 +268,9 @@ export const storageMutants: readonly Mutant[] = [
     file: 'src/node/replicas/replica/replica-lifecycle.ts',
     find: 'this.#replica.writer.forgetUnstored()\n    this.#replica.machine.discard()\n    this.#group.stop()',
     replace: 'this.#replica.writer.forgetUnstored()\n    this.#group.stop()',
+    scenario: 'moved-with-dirty-records',
     scenarioKind: 'moving',
-    seedsMax: 200
+    seedsMax: 20
   },
   {
     id: 'retired-data-deleted-before-that-is-stored',
