@@ -11,15 +11,15 @@ steps:
     crash: {node: node1, loses: everything}
   - at: 2s
     crash: {node: node2, loses: everything}
-  # "a" is in partition 0, "b" in partition 1
+  # "b" is in partition 0, "a" in partition 1
   - at: 6s
-    set: {key: a, value: refused, through: node3, timeout: 1s, answer: unavailable}
+    set: {key: b, value: refused, through: node3, timeout: 1s, answer: unavailable}
   - at: 6s
-    set: {key: b, value: served, through: node3, timeout: 3s, answer: ok}
+    set: {key: a, value: served, through: node3, timeout: 3s, answer: ok}
   - at: 6s
-    set: {key: b, value: served again, through: node5, timeout: 3s, answer: ok}
+    set: {key: a, value: served again, through: node5, timeout: 3s, answer: ok}
   - at: 10s
     start-all:
   - at: 10s
-    set: {key: a, value: back, through: node6, timeout: 20s, answer: ok}
+    set: {key: b, value: back, through: node6, timeout: 20s, answer: ok}
 duration: 30s

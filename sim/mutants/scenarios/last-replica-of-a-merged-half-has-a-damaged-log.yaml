@@ -7,12 +7,12 @@ tuning: {value-cache: 0B, lazy-flush: 1s, plan-patience: 10s, replace-after: 1s,
 duration: 30s
 steps:
   - {at: 1s, set: {key: k1, value: the only value, through: node1, answer: ok}}
-  - {at: 4000ms, delete: {key: k2, through: node1}}
-  - {at: 4020ms, delete: {key: k2, through: node1}}
-  - {at: 4040ms, delete: {key: k2, through: node1}}
-  - {at: 4060ms, delete: {key: k2, through: node1}}
-  - {at: 4080ms, delete: {key: k2, through: node1}}
-  - {at: 4100ms, delete: {key: k2, through: node1}}
+  - {at: 4000ms, delete: {key: k4, through: node1}}
+  - {at: 4020ms, delete: {key: k4, through: node1}}
+  - {at: 4040ms, delete: {key: k4, through: node1}}
+  - {at: 4060ms, delete: {key: k4, through: node1}}
+  - {at: 4080ms, delete: {key: k4, through: node1}}
+  - {at: 4100ms, delete: {key: k4, through: node1}}
   - {at: 4200ms, disk: {node: node3, fault: bit-rot-log}}
   - {at: 4200ms, crash: {node: node3, loses: nothing}}
   - {at: 5s, scale: 1}

@@ -5,16 +5,16 @@ about: |-
 partitions: 2
 tuning: {value-cache: 0B, lazy-flush: 1ms}
 steps:
-  - {at: 1s, set: {key: b, value: v, through: node1, answer: ok}}
+  - {at: 1s, set: {key: a, value: v, through: node1, answer: ok}}
   - {at: 2s, disk: {node: node2, fault: read-error, for: 2500ms}}
   - {at: 2s, disk: {node: node3, fault: read-error, for: 2500ms}}
   # Each failed read makes the master send the state again: the first time at once, the second time after five seconds.
-  - {at: 2100ms, get: {key: b, through: node2, consistency: local}}
-  - {at: 2100ms, get: {key: b, through: node3, consistency: local}}
+  - {at: 2100ms, get: {key: a, through: node2, consistency: local}}
+  - {at: 2100ms, get: {key: a, through: node3, consistency: local}}
   - {at: 4s, scale: 1}
   # No earlier: the coordinator does not seal a partition whose replicas it knows to be incomplete.
-  - {on: map-seal-appended, get: {key: b, through: node2, consistency: local}}
-  - {on: map-seal-appended, get: {key: b, through: node3, consistency: local}}
+  - {on: map-seal-appended, get: {key: a, through: node2, consistency: local}}
+  - {on: map-seal-appended, get: {key: a, through: node3, consistency: local}}
   - {on: absorb-applied, crash: {node: it, restart: 12s}}
-  - {on: absorb-applied, delay: 3s, get: {key: b, through: node2, timeout: 5s, answer: "value:v"}}
+  - {on: absorb-applied, delay: 3s, get: {key: a, through: node2, timeout: 5s, answer: "value:v"}}
 duration: 25s
