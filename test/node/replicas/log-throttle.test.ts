@@ -74,6 +74,14 @@ suite('throttling of writes to a log that slaves still need', ({ test }) => {
     expect.equal([0, 1500, 2000].map(holdsAt), [true, true, false])
   })
 
+  test('waits again for a slave that has caught up in between', () => {
+    const node = new Map<MemberId, number>()
+    const first = new LogThrottle(node)
+    first.holds(needed(950), 0)
+    first.caughtUp()
+    expect.is(new LogThrottle(node).holds(needed(950), 5000), true)
+  })
+
   test('does not wait anew in each partition for a slave that makes no progress', () => {
     const node = new Map<MemberId, number>()
     expect.equal(

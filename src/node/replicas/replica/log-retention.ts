@@ -79,6 +79,7 @@ export class LogRetention {
     this.#neededBytesMax = undefined
     const { shareBytes, spareBytes } = this.#budget
     let upTo = this.#leaving(spareBytes, applied)
+    if (bytesMaxBefore > 0 && group.neededIndex >= upTo) this.throttle.caughtUp()
     if (upTo < group.firstIndex) return undefined
     // Entries after `neededIndex` are kept if possible: without them, a slave that is slow, briefly disconnected or
     // receiving a snapshot would need the whole state again.

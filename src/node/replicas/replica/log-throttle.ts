@@ -59,6 +59,8 @@ export class LogThrottle {
    */
   #progress: number | undefined
   #progressMs = -Infinity
+  /** The slave for which `holds` was last called. */
+  #slave: MemberId | undefined
   /**
    * The time since which this throttle has been holding back writes. It is reset to Infinity whenever writes are
    * proposed to the log again (`proposed()`).
@@ -103,6 +105,12 @@ export class LogThrottle {
     this.#progress = undefined
   }
 
+  /** To be called when the lagging slaves have caught up. They then do not count as stalled when they lag again. */
+  caughtUp(): void {
+    if (this.#slave !== undefined) this.#slaveProgressMs.delete(this.#slave)
+    this.#slave = undefined
+  }
+
   /** Whether clients' next writes have to wait for slaves that are catching up. */
   holds({ bytes, bytesMax, neededIndex, slave }: NeededLog, nowMs: number): boolean {
     let sentShare = 1
@@ -117,10 +125,12 @@ export class LogThrottle {
       // Otherwise a slave whose disk hangs would delay writes anew in every partition in which it starts to lag.
       for (const [member, atMs] of this.#slaveProgressMs)
         if (nowMs - atMs >= TURN_MS_MAX) this.#slaveProgressMs.delete(member)
-      if (this.#progress !== undefined || !this.#slaveProgressMs.has(slave)) this.#slaveProgressMs.set(slave, nowMs)
+      if (this.#progress !== undefined) this.#slaveProgressMs.set(slave, nowMs)
       this.#progress = progress
       this.#progressMs = nowMs
     }
+    if (!this.#slaveProgressMs.has(slave)) this.#slaveProgressMs.set(slave, nowMs)
+    this.#slave = slave
     const isAhead = bytes > bytesMax * (SHARE_BEFORE + (SHARE_AFTER - SHARE_BEFORE) * sentShare)
     const isCatchingUp =
       nowMs - (this.#slaveProgressMs.get(slave) ?? -Infinity) < STALL_MS && nowMs - this.#progressMs < TURN_MS_MAX
