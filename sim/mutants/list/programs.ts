@@ -54,6 +54,17 @@ export const programMutants: readonly Mutant[] = [
     file: WAITERS,
     find: 'this.#claimed.get(claim)?.isSent === true',
     replace: 'this.#claimed.get(claim)?.isSent !== false',
+    testFile: 'test/node/replicas/programs.test.ts',
+    seedsMax: 0
+  },
+  {
+    ...KIND,
+    id: 'cancelled-command-pops',
+    about: 'A blocked command stays in its queue after its client has left.',
+    breaks: 'a client that left before a push never gets its element',
+    file: 'src/node/operations/programs/blocking-command-runner.ts',
+    find: 'if (blocked === undefined || blocked.isCancelled) return',
+    replace: 'if (blocked === undefined || blocked.isCancelled || blocked.isWaiting) return',
     scenario: 'late-claims'
   },
   {
