@@ -11,9 +11,10 @@ import type { Counts } from './pipelined-load-generator.js'
 
 const USAGE = `npm run suite -- overload [http] [redis]    ten times the load that three nodes can carry, and the time after
   --times 10  --seconds 10  --cpu-percent 0 (of a core for each node; 0: all)  --connections 512
-  --workload set|get  --via master|other  --main FILE (of another build)`
+  --workload set|get  --via master|other  --main FILE (of another build)
+  --recovery-seconds N (fails unless the throughput is full again by then; default: only the backlog must end)`
 
-const OWED = { succeededShare: 0.99, recoverySeconds: 5 }
+const SUCCEEDED_SHARE_MIN = 0.99
 /** Capacity is defined as the throughput with this many requests in flight. */
 const IN_FLIGHT_COUNT = 1024
 /**
@@ -34,6 +35,8 @@ interface Plan {
   readonly connections: number
   readonly workload: 'set' | 'get'
   readonly layout: Layout
+  /** The speed target for the return of full throughput, or 0 for none. */
+  readonly recoverySeconds: number
 }
 
 /**
@@ -61,12 +64,13 @@ const isFull = (second: Second | undefined, carried: number): boolean =>
 
 /** `npm run suite -- overload`. @returns whether the targets are reached */
 async function measureOverload(say: (line: string) => void): Promise<boolean> {
-  const { main, times, seconds, cpuPercent, connections, workload, via, words } = parseOptions(
+  const { main, times, seconds, cpuPercent, connections, workload, via, recoverySeconds, words } = parseOptions(
     {
       main: option.text('--main'),
       times: option.number('--times', 10),
       seconds: option.number('--seconds', 10),
       cpuPercent: option.number('--cpu-percent', 0, { min: 0, max: 100 }),
+      recoverySeconds: option.number('--recovery-seconds', 0, { min: 0 }),
       connections: option.number('--connections', 512, { max: 3500 }),
       workload: option.choice('--workload', ['set', 'get']),
       via: option.choice('--via', ['master', 'other'])
@@ -79,6 +83,7 @@ async function measureOverload(say: (line: string) => void): Promise<boolean> {
     cpuPercent,
     connections,
     workload,
+    recoverySeconds,
     layout: { ...LAYOUT_DEFAULT, via, ...(main === undefined ? {} : { main }) }
   }
   if (words.some((word) => word !== 'http' && word !== 'redis'))
@@ -88,7 +93,7 @@ async function measureOverload(say: (line: string) => void): Promise<boolean> {
   )
   let isReached = true
   for (const protocol of words.length === 0 ? ['http', 'redis'] : words) {
-    isReached = report(protocol, await onCluster(protocol, plan), say) && isReached
+    isReached = report(protocol, plan, await onCluster(protocol, plan), say) && isReached
   }
   return isReached
 }
@@ -176,6 +181,7 @@ async function overload(system: GoKeyDb, pipelines: PipelinedLoadGenerator, plan
 
 function report(
   protocol: string,
+  { recoverySeconds }: Plan,
   { carried, before, during, after, electionCount, warnings }: Run,
   say: (line: string) => void
 ): boolean {
@@ -185,7 +191,12 @@ function report(
     `${(names.reduce((sum, name) => sum + total(during, name), 0) / during.length / carried).toFixed(1)}×`
   const mib = (seconds: readonly Second[]): number => Math.max(...seconds.map((second) => second.mib))
   const fullSecond = after.findIndex((second) => isFull(second, carried)) + 1 || Infinity
-  const isReached = share >= OWED.succeededShare && fullSecond <= OWED.recoverySeconds && electionCount === 0
+  const hasRecovered = after.some(
+    ({ succeeded, rejected, failed, inFlightCount }) =>
+      succeeded > 0 && rejected + failed === 0 && inFlightCount <= IN_FLIGHT_COUNT
+  )
+  const isInTime = recoverySeconds === 0 || fullSecond <= recoverySeconds
+  const isReached = share >= SUCCEEDED_SHARE_MIN && electionCount === 0 && hasRecovered && isInTime
   say(`\n${protocol}: the nodes carry ${carried.toFixed(0)} a second`)
   say(
     `  overload: ${times('succeeded')} of that succeeded, ${times('rejected')} rejected, ${times('failed')} failed, ${times('unsent')} kept out by back-pressure`

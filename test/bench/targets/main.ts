@@ -8,6 +8,7 @@ import { exitWithTotals, reportCheck, runMain } from '../../acceptance/checks.js
 import { enterNamespace, OPTIONS_USAGE, parseRunOptions } from '../../acceptance/matrix/options.js'
 import type { RunOptions } from '../../acceptance/matrix/options.js'
 import { UsageError } from '../../support/options.js'
+import { run } from '../../support/programs.js'
 import { measureEndurance } from './endurance.js'
 import { measureBlock, measureCrashes, measureLongLink, measureNetworkGaps } from './faults.js'
 import { measureIdleNodes, measureIdleWatches } from './idle.js'
@@ -18,6 +19,11 @@ import { writeSteadily } from './steady-writes.js'
 
 type Target = readonly [claim: string, measure: (options: RunOptions) => Promise<string>, needsNamespace?: true]
 
+async function measureOverload(): Promise<string> {
+  const suite = fileURLToPath(new URL('../../acceptance/overload/main.js', import.meta.url))
+  return `\n${(await run(process.execPath, [suite, '--recovery-seconds', '5'])).out.trimEnd()}`
+}
+
 const TARGETS: Readonly<Record<string, Target>> = {
   scale: ['while nodes and partitions double and halve, p50 and p99 rise at most 5 times', measureScaling],
   moves: ['with a gigabyte, load at most doubles the time of a move, and a move at most doubles p99', measureMoves],
@@ -26,6 +32,7 @@ const TARGETS: Readonly<Record<string, Target>> = {
   network: ['no network fault stops the writes of a connected node for 5 s', measureNetworkGaps, true],
   'long-link': ['at a round trip of 150 ms, 16 writers of 500 kB reach 5.2 MB/s', measureLongLink, true],
   block: ['an application that blocks for 5 s delays no other by 2.5 s', measureBlock],
+  overload: ['after ten times too much load, throughput is full again within 5 s', measureOverload],
   'steady-writes': ['a client makes 2,000 writes a second for 15 minutes, without a rejection', writeSteadily],
   repair: ['one wrong bit costs less than 1 % of a new replica', measureRepairCost],
   scrub: ['sets beside the background scrub keep 95 % of their rate', measureSetsDuringScrub],
