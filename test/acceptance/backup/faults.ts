@@ -6,6 +6,7 @@ import { open } from 'node:fs/promises'
 import { createServer, request as forward } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { BUCKET_COUNT } from '../../../src/base/index.js'
 import { backUp, restore } from '../../../src/client/backup/index.js'
 import { decodePages } from '../../../src/client/backup/pages.js'
 import { BackupReader } from '../../../src/client/backup/reader.js'
@@ -144,10 +145,12 @@ export function backUpThroughFaults(): Promise<string> {
         await cluster.kill(await findExportHolder(cluster, request))
       }
     ]
-    // Pages are read concurrently, but the faults are injected sequentially.
+    // Pages are read concurrently, but the faults are injected sequentially. Only pages of the first partition trigger
+    // one: another node holds the second, and its loss would leave the first saved as it was before the split.
     let lastFault: Promise<unknown> = Promise.resolve()
     const interceptor: RequestInterceptor = async (request, send) => {
-      if (!isLaterPage(request)) return await send()
+      const firstBucket = Number(/&first=(\d+)/.exec(request.path)?.[1])
+      if (!isLaterPage(request) || firstBucket >= BUCKET_COUNT / 2) return await send()
       await (lastFault = lastFault.then(async () => {
         const count = writers.roundCount()
         await eventually('the writers go on between two pages', () => writers.roundCount() > count + 20)
