@@ -20,7 +20,7 @@ export const longProgramMutants: readonly Mutant[] = [
     about: 'A long write is committed although a read has found one of its keys expired meanwhile.',
     breaks: ATOMIC.breaks,
     file: RUNNER,
-    find: 'result.changes.keys.length > 0 &&',
-    replace: 'result.changes.keys.length < 0 &&'
+    find: 'program.isWrite === true &&',
+    replace: 'program.isWrite === false &&'
   }
 ]

@@ -234,6 +234,13 @@ suite('a key that expires during a long program', ({ test }) => {
     expect.equal([await awaitReplies(world, append), await run(world, 'a', 'ttl', 'lease')], [[20_000], -1])
   })
 
+  test('restarts a write that would have failed without a change, too', async () => {
+    const { world } = await start('a')
+    const push = await expireDuring(world, 'a', ['rpush', 'lease', ...LONG_PUSH.slice(2)])
+    expect.equal([await run(world, 'a', 'get', 'lease'), push.reply], [null, undefined])
+    expect.equal(await awaitReplies(world, push), [2000])
+  })
+
   test('restarts a write only once, however many of its keys expire', async () => {
     const { world } = await start('a')
     const keys = ELEMENTS.slice(0, 40)

@@ -11,6 +11,8 @@ import type { ProposingQueue } from '../write-admission.js'
 export interface LongProgram {
   readonly work: PendingRead | PendingWrite
   readonly program: Program
+  /** Whether its result is logged. */
+  readonly isWrite?: true
   /** Called once the worker is free and the partition's whole log is applied. */
   prepare(): PreparedProgram
   /** Handles a failure to read the replica's data. Rethrows any other kind of error. */
@@ -175,9 +177,10 @@ export class LongProgramRunner {
     const { result } = run
     if (result === undefined || !isDrained(queue)) return
     this.#run = undefined
-    // Reads may have reported a key as expired that the program has seen. Its changes would come after those reads.
-    if (result.changes.keys.length > 0 && (result.firstExpiryMs ?? Infinity) <= queue.machine.counts.timeMs)
-      return void this.#restarted.add(this.#programs.get(queue)!)
+    // Reads may have reported a key as expired that the program has seen. Its entry would come after those reads.
+    const program = this.#programs.get(queue)!
+    if (program.isWrite === true && (result.firstExpiryMs ?? Infinity) <= queue.machine.counts.timeMs)
+      return void this.#restarted.add(program)
     this.#programs.delete(queue)
     this.#services.programHost.counts?.add(result.counts)
     prepared.finish(result)

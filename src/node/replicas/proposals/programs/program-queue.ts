@@ -392,6 +392,7 @@ export class ProgramQueue {
     longPrograms.add(this.#queue, {
       work,
       program,
+      isWrite: true,
       prepare: () => {
         const batch = this.#beginBatch(services.nowMs)
         const { isAwaited, ...conditions } = batch.conditionsOf(work, program)
