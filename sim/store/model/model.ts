@@ -30,6 +30,7 @@ import type { EventCounters } from '../event-counters.js'
 import { blockName, evaluateBlock } from './blocks.js'
 import type { AppliedDeletions, LoggedBlock } from './blocks.js'
 import { bucketFor, bucketsOf, spansBuckets } from './buckets.js'
+import type { Clock } from './content.js'
 import { DecidedBatch } from './decided-batch.js'
 import type { BatchState } from './decided-batch.js'
 import { evaluate } from './evaluate.js'
@@ -396,7 +397,7 @@ export class StoreModel {
         const name = `${origin.peer} ${origin.generation} ${sequence}`
         // An `effects` command holds the writes that resulted from running Redis commands on the master. It is never
         // deduplicated, because later effects build on it.
-        if (write.op === 'effects') this.#effects(partition, origin.peer, write.effects, aheadMs)
+        if (write.op === 'effects') this.#effects(partition, origin.peer, write.effects, { timeMs, aheadMs })
         else if (this.#applied.has(name)) this.#totals.add('logs: commands that were logged again')
         else if (
           sequence >= floor &&
@@ -456,9 +457,9 @@ export class StoreModel {
     return true
   }
 
-  #effects(partition: PartitionModel, peer: string, effects: Effects, aheadMs: number): void {
+  #effects(partition: PartitionModel, peer: string, effects: Effects, stamp: Clock): void {
     if (!partition.holds(effects.bucket)) return
-    if (this.#isOfBlock(effects)) return this.#blockEffects(partition, peer, effects, aheadMs)
+    if (this.#isOfBlock(effects)) return this.#blockEffects(partition, peer, effects, stamp.aheadMs)
     const { calls, batchLength } = splitCalls(effects)
     if (batchLength > 0)
       this.#totals.addAll({
@@ -473,24 +474,36 @@ export class StoreModel {
           effects.otherBuckets.some(({ trees }) => trees.length > 0)
         )
       })
-    for (const call of calls) this.#applyCall(partition, peer, effects, call)
+    // A long program keeps the timestamp of its start, which later ones may have passed.
+    const timeMs = stamp.timeMs === 0 ? partition.timeMs : stamp.timeMs
+    for (const call of calls) this.#applyCall(partition, peer, effects, call, timeMs)
+    if (timeMs < partition.timeMs) this.#expireKeys(partition)
   }
 
-  #applyCall(partition: PartitionModel, peer: string, { bucket, database }: Effects, logged: LoggedCall): void {
+  #applyCall(
+    partition: PartitionModel,
+    peer: string,
+    { bucket, database }: Effects,
+    logged: LoggedCall,
+    timeMs: number
+  ): void {
     const { result } = logged
     const moment = this.#step(partition)
     const isSingle = partition.hasAllBuckets
+    // No call may run at a time that the log had passed before the call began.
+    const passed =
+      timeMs < partition.timeMs && this.times.find((each) => each.partition === partition.id && each.timeMs > timeMs)
     // Find the client calls that may have produced this log entry. Their bucket must match only if there are several
     // partitions: with one, calls for different buckets can be batched together.
     const possible = this.#programCalls.filter(
       ({ request, ...call }) =>
         call.peer === peer &&
-        call.calledUs <= moment.loggedUs &&
+        call.calledUs <= (passed || moment).loggedUs &&
         (isSingle || request.bucket === bucket) &&
         request.database === database &&
         !request.isRead
     )
-    const { revision, timeMs } = partition
+    const { revision } = partition
     const find = (key: string): Item | undefined => this.timelines.find(database, key)?.now
     const { output, calls, items, violation } = evaluateEffects(logged, possible, { find, revision, timeMs, isSingle })
     if (violation !== undefined)

@@ -241,6 +241,15 @@ suite('a key that expires during a long program', ({ test }) => {
     expect.equal(await awaitReplies(world, push), [2000])
   })
 
+  test('is missing at once if the program itself has set it, and the logged time has passed its expiry', async () => {
+    const { world } = await start('a')
+    const pairs = ELEMENTS.slice(0, 200).flatMap((key) => [key, 'x'])
+    const call = await expireDuring(world, 'a', ['msetex', '200', ...pairs, 'px', '500'])
+    expect.equal([await run(world, 'a', 'get', 'lease'), call.reply], [null, undefined])
+    expect.equal([await awaitReplies(world, call), await run(world, 'a', 'get', 'e0')], [[1], null])
+    expect.ok(await world.until(() => [...queuesOf(world, 'a').all()][0]!.machine.counts.keyCount === 0, 10_000))
+  })
+
   test('restarts a write only once, however many of its keys expire', async () => {
     const { world } = await start('a')
     const keys = ELEMENTS.slice(0, 40)
