@@ -108,7 +108,7 @@ export const RUN_GUARANTEES = {
    */
   plan: 'a healed cluster completes or reverts its plans',
   /** With `partitions: auto`, the cluster ends with enough partitions for its members, evenly distributed. */
-  growth: 'a healed cluster splits for its size, and every member gets its share of replicas and masters',
+  growth: 'a healed cluster splits for its size, forms replica groups, and gives every member its share',
   /**
    * The remaining nodes take over the replica and voter roles of lost machines, in the data partitions and in the
    * cluster map's Raft group.

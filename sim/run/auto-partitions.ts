@@ -1,4 +1,5 @@
 import type { VirtualNode } from '../world/world.js'
+import { findBalanceViolation } from './replica-groups.js'
 
 /**
  * Describes what a cluster with `partitions: auto` has yet to do: split into enough partitions for its members, or
@@ -15,10 +16,14 @@ export function findGrowthViolation(nodes: readonly VirtualNode[], isEven: boole
     if (!auto || (untaggedTransactions && count === 1) || nodes.length <= (map.replicas ?? 0)) continue
     if (count < Math.max(16, 2 * nodes.length) || map.plan?.state === 'running')
       return `${name} knows ${count} partitions for ${nodes.length} members, and the plan is ${map.plan?.state}`
+    const placement = map.partitions.map(({ replicas }) => replicas)
+    const names = nodes.map((node) => node.name)
+    const violation = isEven ? findBalanceViolation(placement, names, map.replicas ?? 0) : undefined
+    if (violation !== undefined) return `in the map of ${name}, ${violation}`
     const { replicas, masters } = driver.status().partitions
-    const isShare = (own: number, total: number): boolean => Math.abs(own - total / nodes.length) < 1
-    if (isEven && !(isShare(replicas, count * (map.replicas ?? 0)) && isShare(masters, count)))
-      return `${name} has ${replicas} replicas and ${masters} masters of ${count} partitions, among ${nodes.length} members`
+    const due = placement.filter((set) => set.includes(name))
+    if (isEven && (replicas !== due.length || masters !== due.filter(([master]) => master === name).length))
+      return `${name} has ${replicas} replicas and ${masters} masters, and should have ${due.join(' | ')}`
   }
   return undefined
 }

@@ -4,6 +4,7 @@ import { buildOverview } from '../../src/health/index.js'
 import type { MapReport } from '../../src/ports/index.js'
 import type { Scenario } from '../scenario/scenario.js'
 import type { VirtualNode } from '../world/world.js'
+import { connectedGroups } from './replica-groups.js'
 import { groupsOf, hasIntactReplica, newestMap, computeTolerance } from './safety.js'
 import type { SafetyContext } from './safety.js'
 
@@ -204,6 +205,7 @@ export function findSpreadViolation(context: SafetyContext, nodes: readonly Virt
   const reports = new Map(nodes.map((node) => [node, node.driver?.partitions() ?? []]))
   const mastered = (node: VirtualNode): number[] =>
     reports.get(node)?.flatMap(({ id, role }) => (role === 'master' ? id : [])) ?? []
+  const groups = connectedGroups(map.partitions.map(({ replicas }) => replicas))
   for (const id of map.replicas === undefined ? [SYSTEM_PARTITION] : groupsOf(nodes)) {
     const voters = votersAmong(context, id, nodes)
     if (voters === undefined) continue // the group keeps a lost voter: no replacement exists
@@ -226,8 +228,10 @@ export function findSpreadViolation(context: SafetyContext, nodes: readonly Virt
       return `the master of ${groupName(id)} is ${master?.name}, although ${text(choices)} is in the preferred zone`
     // Find a node that is master of at least two fewer partitions than this master. Skip two-node clusters: their Raft
     // groups have one voter each, since a second would add no fault tolerance.
+    // Also skip one of several replica groups that has no left-over member: it has one master.
+    const group = groups.find((names) => names.includes(master.name))
     const idle =
-      id === SYSTEM_PARTITION || nodes.length === 2
+      id === SYSTEM_PARTITION || nodes.length === 2 || (groups.length > 1 && group?.length === replicas.length)
         ? undefined
         : choices.find((node) => mastered(node).length + 1 < mastered(master).length)
     if (idle !== undefined)

@@ -1,7 +1,7 @@
 import { fail } from 'node:assert'
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { PartitionReport } from '../../src/ports/index.js'
+import type { MapReport, PartitionReport } from '../../src/ports/index.js'
 import { Client } from '../client/http/test-client.js'
 import {
   eventually,
@@ -70,6 +70,10 @@ export const getStatus = (url: string): Promise<Status> => json(url, '/status') 
 
 export const getPartitions = async (url: string): Promise<Partition[]> =>
   ((await json(url, '/v1/partitions')) as { partitions: Partition[] }).partitions
+
+/** For each partition, the members that should hold its replicas, the preferred master first. */
+export const getPlacement = async (url: string): Promise<Array<readonly string[]>> =>
+  ((await json(url, '/v1/cluster/map')) as MapReport).partitions.map(({ replicas }) => replicas)
 
 /** The samples of a node's metrics whose name and labels match, in the exposition format. */
 export async function fetchSamples(url: string, pattern: RegExp): Promise<string[]> {

@@ -1,3 +1,4 @@
+import { findBalanceViolation } from '../../sim/run/replica-groups.js'
 import { autoPartitionCount } from '../../src/core/cluster-map/index.js'
 import { databaseBucket, partitionOf } from '../../src/core/placement/index.js'
 import { each, eventually, MAIN, setKey } from '../process/processes.js'
@@ -57,7 +58,7 @@ export async function startGoKeyDb(directory: string, layout: Layout): Promise<G
 }
 
 /**
- * Waits until every partition has a master and, with automatic placement, the masters are spread evenly.
+ * Waits until every partition has a master and, with automatic placement, replicas and masters are balanced.
  * @returns the name of each partition's master
  */
 export async function waitForMasters(
@@ -65,9 +66,6 @@ export async function waitForMasters(
   { nodes, partitions: setting, placement }: Omit<Layout, 'via'>
 ): Promise<string[]> {
   const partitions = setting === 'auto' ? autoPartitionCount(nodes, Math.min(3, nodes)) : setting
-  // The most partitions that one node may lead once the cluster has settled. Without this check the wait could end too
-  // early, because the first node starts as the preferred master of all partitions.
-  const shareMax = placement === 'automatic' ? Math.ceil(partitions / nodes) : partitions
   let masters: string[] = []
   let key = 0
   const isSettled = async (): Promise<boolean> => {
@@ -80,13 +78,14 @@ export async function waitForMasters(
     const reports = await getPartitions(url)
     masters = reports.map(({ master }) => master ?? '')
     const placed = reports.filter(
-      ({ master = '', preferred, slaves }) =>
-        master === preferred &&
-        slaves.length >= Math.min(2, nodes - 1) &&
-        masters.filter((name) => name === master).length <= shareMax
+      ({ master = '', preferred, slaves }) => master === preferred && slaves.length >= Math.min(2, nodes - 1)
     )
     if (placed.length < partitions) throw new Error(`${placed.length} of ${partitions} are; is the machine overloaded?`)
-    return true
+    // Without this check the wait could end too early, because the first node starts as the master of all partitions.
+    const sets = reports.map(({ master = '', slaves }) => [master, ...slaves])
+    const names = [...new Set(sets.flat())]
+    const isComplete = names.length === Math.min(nodes, 3 * partitions)
+    return placement !== 'automatic' || (isComplete && findBalanceViolation(sets, names, 3) === undefined)
   }
   // The timeout is long, because a node that stalled while the cluster was starting has to run without stalls for up to
   // a minute before it becomes a master.

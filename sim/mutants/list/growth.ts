@@ -23,6 +23,16 @@ export const growthMutants: readonly Mutant[] = [
   },
   {
     ...growth,
+    id: 'placement-forms-no-groups',
+    about: 'Replicas are balanced over all members, however many there are.',
+    breaks: 'members form replica groups',
+    file: 'src/core/placement/replica-groups.ts',
+    find: 'if (groups.length === 1) return balance(input)',
+    replace: 'if (groups.length > 0) return balance(input)',
+    scenario: 'replica-groups'
+  },
+  {
+    ...growth,
     id: 'automatic-plan-times-out',
     about: 'An automatic plan that stalls is reverted, like any other.',
     breaks: 'no automatic plan merges partitions',

@@ -8,7 +8,7 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
  * does not split again for each new one.
  */
 const FIRST_SPLIT_COUNT = 16
-/** The minimum partitions per member after an automatic split. With fewer, masters cannot be spread evenly. */
+/** The minimum partitions per member after an automatic split. With fewer, the replica groups get unequal shares. */
 const PARTITIONS_PER_MEMBER_MIN = 2
 
 /**

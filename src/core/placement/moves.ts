@@ -1,12 +1,12 @@
-import { balance } from './balance.js'
-import type { BalanceInput } from './balance.js'
 import { MoveBudget } from './move-budget.js'
 import type { MoveLimits } from './move-budget.js'
-import { NO_ZONES, pairsInZones } from './zones.js'
+import { placeInGroups } from './replica-groups.js'
+import type { PlacementInput } from './replica-groups.js'
+import { NO_ZONES, pairsInZones, spreadOver } from './zones.js'
 import type { ZoneOf } from './zones.js'
 
 /** The placement to be balanced, the moves in progress, and the limits on them. */
-export interface MovesInput<Member> extends BalanceInput<Member>, MoveLimits {
+export interface MovesInput<Member> extends PlacementInput<Member>, MoveLimits {
   /** Partitions that are moving: not all of their replicas are where `partitions` places them. */
   readonly busy: ReadonlySet<number>
   /**
@@ -35,10 +35,10 @@ export interface Move<Member> {
 }
 
 /**
- * The next moves on the way to the placement that `balance` computes. Partitions that lack replicas, or have a replica
+ * The next moves on the way to the placement that `placeInGroups` computes. Partitions that lack replicas, or have a replica
  * on a removed member, come first. Among these, the partitions with the fewest remaining replicas come first. Then come
  * moves that spread a set over more zones, and then those that balance the number of replicas. Once no replica has to
- * move, the role of preferred master is spread evenly over the members. That moves no data, so the move limits do not
+ * move, the preferred masters change. That moves no data, so the move limits do not
  * apply. Partitions that are moving already are left alone, unless their replica set contains a removed member. Such a
  * partition may get a new move, because its current one would never end.
  */
@@ -46,11 +46,12 @@ export function nextMoves<Member>(input: MovesInput<Member>): Array<Move<Member>
   const { partitions, busy } = input
   const members = new Set(input.members)
   const budget = createBudget(input)
-  const target = balance(input)
-  const changes = partitions.map(
-    (from, partition) =>
-      new MoveCandidate(members, { partition, from, to: target[partition] ?? from }, input.zoneOf ?? NO_ZONES)
-  )
+  const { zoneOf = NO_ZONES } = input
+  const changes = placeInGroups(input).map((target, partition) => {
+    const from = partitions[partition]!
+    const remaining = from.filter((member) => members.has(member))
+    return new MoveCandidate(members, { partition, from, to: repairFirst(remaining, target, zoneOf) }, zoneOf)
+  })
   const relocations = changes.filter(({ movesReplicas }) => movesReplicas)
   if (relocations.length === 0)
     return changes.filter(({ move, isChange }) => isChange && !busy.has(move.partition)).map(({ move }) => move)
@@ -82,6 +83,15 @@ export function nextMoves<Member>(input: MovesInput<Member>): Array<Move<Member>
     moves.push(move)
   }
   return moves
+}
+
+/**
+ * The next replica set on the way to `target`. If a partition lacks replicas and also changes its group, only the
+ * missing ones are created at first, because a repair must not wait for more copies than it needs.
+ */
+function repairFirst<Member>(remaining: Member[], target: Member[], zoneOf: ZoneOf<Member>): Member[] {
+  if (remaining.length >= target.length || remaining.some((member) => target.includes(member))) return target
+  return spreadOver([...remaining, ...target], target.length, zoneOf, (member) => remaining.includes(member))
 }
 
 /** Creates a `MoveBudget` with the input's limits, in which the moves in progress are already counted. */

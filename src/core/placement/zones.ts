@@ -89,6 +89,17 @@ export class ZoneSpreadConstraint {
     this.#fullestCount = replicasPerSet - room(level - 1)
   }
 
+  /** The largest number of evenly spread replica sets that have no member in common. At least 1. */
+  get disjointSetCount(): number {
+    const fits = (count: number): boolean =>
+      this.#sizes.every((size) => size >= count * Math.min(size, this.#level - 1)) &&
+      sum(this.#sizes.map((size) => Math.min(size, count * Math.min(size, this.#level)))) >=
+        count * this.#replicasPerSet
+    let count = Math.floor(this.#zones.length / this.#replicasPerSet)
+    while (!fits(count)) count--
+    return count
+  }
+
   /**
    * Whether an incomplete replica set can still be spread evenly over the zones if `member` is added to it, and the
    * member `without` is removed.

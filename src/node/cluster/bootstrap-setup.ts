@@ -1,7 +1,7 @@
 import type { NodeName, PartitionSetting } from '../../base/index.js'
 import { autoPartitionCount, placementOf, zonesOf } from '../../core/cluster-map/index.js'
 import type { BootstrapRole, BootstrapSetup } from '../../core/cluster-map/index.js'
-import { balance, placeGroups } from '../../core/placement/index.js'
+import { placeGroups, placeInGroups } from '../../core/placement/index.js'
 import type { FileSettings } from '../../../protocols/cluster/index.js'
 import { CLUSTER_VERSION_KNOWN } from '../../../protocols/kv/index.js'
 import type { NodeOptions } from '../../ports/index.js'
@@ -47,7 +47,7 @@ export function createBootstrapSetup(options: NodeOptions): BootstrapSetup {
         expected: {
           count,
           place: (members) =>
-            balance({
+            placeInGroups({
               partitions: Array.from({ length: initial.partitionCount }, () => []),
               members: [...members.keys()],
               replicaCount: replicas,

@@ -202,6 +202,7 @@ export class Coordinator {
       // the main loop.
       if (this.#undesiredSince.size > 0) this.#undesiredSince.clear()
       this.autoSplits.reset()
+      this.#placer.forgetGroups()
       this.#trackAbsences(nowMs)
       return
     }

@@ -1,7 +1,7 @@
 import { BUCKET_COUNT } from '../../base/index.js'
 import type { MemberId } from '../../base/index.js'
 import { hasSameReplicas } from '../../core/cluster-map/index.js'
-import { balance, NO_ZONES } from '../../core/placement/index.js'
+import { NO_ZONES, placeInGroups } from '../../core/placement/index.js'
 import type { ZoneOf } from '../../core/placement/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterShape, PlanStep } from '../../../protocols/cluster/index.js'
@@ -46,7 +46,7 @@ export function planSteps(
   while (planned.some(({ bucketCount }) => bucketCount < sizeGoal)) planned = merge(planned, goal, steps)
   const targets =
     goal.replicaCount !== PLACED_BY_FILE
-      ? balance({
+      ? placeInGroups({
           partitions: planned.map(({ replicas }) => replicas),
           members,
           replicaCount: goal.replicaCount,

@@ -12,7 +12,8 @@ import {
   zonesIn
 } from '../../core/cluster-map/index.js'
 import type { GroupRoles } from '../../core/cluster-map/index.js'
-import { MoveBudget, nextMoves, othersInZone } from '../../core/placement/index.js'
+import { formGroups, MoveBudget, nextMoves, othersInZone } from '../../core/placement/index.js'
+import type { BalanceInput, ReplicaGroups } from '../../core/placement/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, GroupPlacement, MapCommand, MapPartition } from '../../../protocols/cluster/index.js'
 import type { AvailabilityTracker } from '../peers/availability-tracker.js'
@@ -82,11 +83,21 @@ export class ReplicaPlacer {
   readonly #parts: ReplicaPlacerParts
   readonly #reports: MasterReportStore
   readonly #availability: AvailabilityTracker
+  /**
+   * The replica groups towards which this coordinator balances, if there are several. A placement that is still moving
+   * does not determine them, and choosing them again at each step could undo moves.
+   */
+  #groups: ReplicaGroups<MemberId> | undefined
 
   constructor(parts: ReplicaPlacerParts) {
     this.#parts = parts
     this.#reports = parts.reports
     this.#availability = parts.availability
+  }
+
+  /** To be called while another node coordinates, since it may form other replica groups. */
+  forgetGroups(): void {
+    this.#groups = undefined
   }
 
   /**
@@ -174,12 +185,12 @@ export class ReplicaPlacer {
     const avoids = (index: number, member: MemberId): boolean => avoided[index]?.includes(member) === true
     const zoneOf = zonesIn(map)
     const preferredZone = preferredZoneOf(map)
+    const input = { partitions: current, members, replicaCount: map.replicaCount, zoneOf }
     const movesOf = (repairsOnly: boolean): ReturnType<typeof nextMoves<MemberId>> =>
       nextMoves({
-        partitions: current,
-        members,
+        ...input,
+        ...(!repairsOnly && present.length === members.length && { groups: this.#regroup(input) }),
         receivers: present,
-        replicaCount: map.replicaCount,
         busy,
         stalled,
         arriving,
@@ -187,7 +198,6 @@ export class ReplicaPlacer {
         ...(how === 'repair-all' ? NO_LIMITS : computeMoveLimits(map, this.#reports.smallPartitionBytes)),
         repairsOnly,
         spreads: how === 'balance',
-        zoneOf,
         preferredZone,
         avoids
       })
@@ -230,6 +240,12 @@ export class ReplicaPlacer {
     return this.#limitTrials(commands)
       .filter((command) => !this.#isLargeWithoutTransfer(command) || ++largeCount <= LARGE_CHANGES_MAX)
       .slice(0, MOVES_MAX)
+  }
+
+  #regroup(input: BalanceInput<MemberId>): ReplicaGroups<MemberId> {
+    const groups = formGroups(input, this.#groups)
+    this.#groups = groups.length > 1 ? groups : undefined
+    return groups
   }
 
   /**

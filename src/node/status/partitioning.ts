@@ -29,7 +29,7 @@ export function partitioningReport({
     const when = describeTime(inMs, options.tuning.splitAfterMs)
     const advice =
       map.partitions.length > 1
-        ? `the cluster splits into ${partitions} partitions ${when}, so that each member is the master of at least two`
+        ? `the cluster splits into ${partitions} partitions ${when}, so that the members get equal shares`
         : `${describeIdle(map, members)} will get data ${when}, when the cluster splits into ${partitions} partitions; after that, pipelines keep their order only within a hash tag, and transactions across tags ${UNTAGGED_COST_TEXT}, unless you keep one partition with "gokeydb scale 1"`
     return { ...report, pendingSplit: { partitions, inMs }, advice }
   }

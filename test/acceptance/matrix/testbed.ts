@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { findBalanceViolation } from '../../../sim/run/replica-groups.js'
 import { SETTINGS } from '../../../src/config/index.js'
 import {
   eventually,
@@ -11,7 +12,7 @@ import {
   StopWaitingError,
   temporaryDirectory
 } from '../../process/processes.js'
-import { getStatus } from '../../support/cluster.js'
+import { getPlacement, getStatus } from '../../support/cluster.js'
 import { addressOf, controlAddressOf, HTTP_PORT, NetworkLab, PEER_PORT, TRANSLATED } from './network-lab.js'
 
 /** The cluster that a row begins with. Whatever it leaves out has the product's default. */
@@ -238,8 +239,9 @@ export class Testbed {
     const check = async (): Promise<void> => {
       const statuses = await Promise.all(this.nodes.map(({ url }) => getStatus(url)))
       const replicas = Math.min(this.topology.replicas ?? 3, statuses.length)
-      const held = statuses.map(({ partitions }) => partitions.replicas)
-      const total = held.reduce((sum, count) => sum + count, 0)
+      const placement = await getPlacement(this.nodes[0]!.url)
+      const names = this.nodes.map(({ name }) => name)
+      assert.equal(findBalanceViolation(placement, names, replicas, false), undefined)
       for (const [index, { ready, coordinator, failureTolerance, partitions }] of statuses.entries()) {
         const { name } = this.nodes[index]!
         assert.ok(ready, `${name} is not ready`)
@@ -249,8 +251,8 @@ export class Testbed {
           `${name} knows no coordinator`
         )
         assert.ok(failureTolerance >= (replicas - 1) >> 1, `${name} says that ${failureTolerance} nodes may fail`)
-        const isEven = total === partitions.count * replicas && Math.abs(partitions.replicas - total / held.length) < 1
-        assert.ok(isEven, `the nodes hold ${held.join(', ')} replicas of ${partitions.count} partitions`)
+        const dueCount = placement.filter((set) => set.includes(name)).length
+        assert.equal(partitions.replicas, dueCount, `the replicas of ${name}`)
       }
     }
     await this.waitUntil('the cluster is healthy', check, limitMs)

@@ -1,5 +1,5 @@
 import { Prng } from '../../../src/base/index.js'
-import { balance, nextMoves } from '../../../src/core/placement/index.js'
+import { balance, nextMoves, placeInGroups } from '../../../src/core/placement/index.js'
 import { expect, suite } from '../../harness.js'
 import { slowness } from '../../slowness.js'
 
@@ -102,10 +102,10 @@ suite('balance', ({ test }) => {
 
   test('the largest cluster is placed in a very short time', () => {
     const members = numbers(512)
-    const sets = balance({ partitions: Array.from({ length: 1024 }, () => [1]), members, replicaCount: 3 })
-    checkPlacement(sets, members, 3, '1024 partitions on 512 members')
+    const sets = placeInGroups({ partitions: Array.from({ length: 1024 }, () => [1]), members, replicaCount: 3 })
+    expect.ok(spread(replicasPer(sets, members)) <= 1)
     const startMs = performance.now()
-    for (let i = 0; i < 10; i++) balance({ partitions: sets, members, replicaCount: 3 })
+    for (let i = 0; i < 10; i++) placeInGroups({ partitions: sets, members, replicaCount: 3 })
     const tookMs = (performance.now() - startMs) / 10
     expect.ok(tookMs < 100 * slowness(), `${tookMs} ms to find that there is nothing to do`)
   })
@@ -151,7 +151,15 @@ suite('the next moves', ({ test }) => {
       )
       let rounds = 0
       for (;;) {
-        const moves = nextMoves({ partitions, members, replicaCount: 3, movesMax: 4, perMemberMax: 2, busy: new Set() })
+        const moves = nextMoves({
+          ...input,
+          partitions,
+          members,
+          groups: [members],
+          replicaCount: 3,
+          movesMax: 4,
+          perMemberMax: 2
+        })
         if (moves.length === 0) break
         for (const { partition, to } of moves) partitions = partitions.map((set, at) => (at === partition ? to : set))
         if (++rounds > 500) throw new Error(`seed ${seed} never ends`)

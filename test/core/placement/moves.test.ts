@@ -38,6 +38,7 @@ class MoveSimulator {
     const { movesMax, perMemberMax, knowsArrivals } = this.#throttle
     const input: MovesInput<number> = {
       ...this.#input,
+      groups: [this.#input.members],
       partitions: this.partitions,
       busy: new Set(this.inFlight.keys()),
       movesMax,
@@ -103,11 +104,12 @@ suite('moves', ({ test }) => {
     fc.assert(
       fc.property(anyCase({ partitionsMax: 24, membersMax: 8 }), (input) => {
         const target = balance(input)
-        for (const { partition, from, to } of nextMoves({ ...input, ...FREE })) {
+        const groups = [input.members]
+        for (const { partition, from, to } of nextMoves({ ...input, groups, ...FREE })) {
           expect.is(from, input.partitions[partition])
           expect.equal(to, target[partition])
         }
-        expect.equal(nextMoves({ ...input, partitions: target, ...FREE }), [])
+        expect.equal(nextMoves({ ...input, groups, partitions: target, ...FREE }), [])
       })
     )
   })

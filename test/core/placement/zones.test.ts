@@ -114,7 +114,14 @@ suite('a placement in zones', ({ test }) => {
         const partitions = [...input.partitions]
         let moved = 0
         for (let round = 0; ; round++) {
-          const moves = nextMoves({ ...input, partitions, busy: new Set(), movesMax: 8, perMemberMax: 4 })
+          const moves = nextMoves({
+            ...input,
+            groups: [input.members],
+            partitions,
+            busy: new Set(),
+            movesMax: 8,
+            perMemberMax: 4
+          })
           if (moves.length === 0) break
           expect.ok(round < 100)
           for (const { partition, from, to } of moves) {

@@ -1,5 +1,6 @@
 import { SYSTEM_PARTITION, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../../src/base/index.js'
 import { applyMapCommand } from '../../../src/core/cluster-map/index.js'
+import { findGroups } from '../../../src/core/placement/index.js'
 import type { MapPartition } from '../../../protocols/cluster/index.js'
 import { nodeName, peerOf } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
@@ -392,7 +393,7 @@ suite('the coordinator', ({ test }) => {
   })
 
   /**
-   * Tests the coordinator after two of six members are lost, which leaves some partitions without a quorum.
+   * Tests the coordinator after three of six members are lost, which leaves some partitions without a quorum.
    * @param isHeard whether this node was already the coordinator before the machines were lost, and so has the masters'
    * reports from then
    */
@@ -401,7 +402,9 @@ suite('the coordinator', ({ test }) => {
     const nowMs = before.settle(0)
     const fixture = isHeard ? before : new CoordinatorFixture(6, 16)
     fixture.map = before.map
-    const lost = [5, 6]
+    // Two of one replica group, and one of the other.
+    const [one = [], other = []] = findGroups(before.map.partitions.map(({ replicas }) => replicas))
+    const lost: number[] = [...one.slice(-2), ...other.slice(-1)]
     for (const member of lost) fixture.goneSince.set(member, nowMs)
     const hasLost = ({ replicas }: MapPartition): boolean => replicas.some((member) => lost.includes(member))
     const stuck = fixture.map.partitions

@@ -1,11 +1,12 @@
 /** Changes of the number of nodes or partitions. */
 import assert from 'node:assert/strict'
+import { findBalanceViolation } from '../../../../sim/run/replica-groups.js'
 import { isInProgress } from '../../../../src/cli/output/plan.js'
 import type { Plan } from '../../../../src/cli/output/plan.js'
 import { autoPartitionCount } from '../../../../src/core/cluster-map/index.js'
 import { TUNING } from '../../../../src/ports/index.js'
 import { json, sendHttp, StopWaitingError } from '../../../process/processes.js'
-import { getPartitions, getStatus, waitUntilReady } from '../../../support/cluster.js'
+import { getPartitions, getPlacement, getStatus, waitUntilReady } from '../../../support/cluster.js'
 import type { Fault } from '../run.js'
 import { runCommand } from '../testbed.js'
 import type { Testbed } from '../testbed.js'
@@ -20,9 +21,9 @@ async function post(bed: Testbed, path: string): Promise<void> {
 /** Waits until each partition has its preferred master, and each node its share of them. */
 export const waitForMasters = (bed: Testbed): Promise<void> =>
   bed.waitUntil('every node has its share of the masters', async () => {
-    for (const { name, url } of bed.nodes) {
-      const { count, masters } = (await getStatus(url)).partitions
-      assert.ok(Math.abs(masters - count / bed.nodes.length) < 1, `${name} leads ${masters} of ${count}`)
+    const names = bed.nodes.map(({ name }) => name)
+    for (const { url } of bed.nodes) {
+      assert.equal(findBalanceViolation(await getPlacement(url), names, bed.topology.replicas ?? 3), undefined)
       assert.ok((await getPartitions(url)).every(({ master, preferred }) => master === preferred))
     }
   })
