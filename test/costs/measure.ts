@@ -1,19 +1,21 @@
 /**
- * Measures the cost of each operation (messages, bytes and fsyncs) on three simulated nodes, with the production log
- * and the default tuning.
+ * Measures the cost of each operation (messages, bytes and fsyncs) on simulated nodes, with the production log and
+ * the default tuning.
  */
 import { SegmentDisk } from '../../sim/disk/segment-disk.js'
 import { AVAILABLE_BYTES } from '../../sim/disk/virtual-disk.js'
 import { calmLink } from '../../sim/network/link-options.js'
 import { describeMessages } from '../../sim/observe/index.js'
+import { findBalanceViolation } from '../../sim/run/replica-groups.js'
 import { World } from '../../sim/world/world.js'
 import type { VirtualNode } from '../../sim/world/world.js'
 import { assert } from '../../src/base/index.js'
-import { databaseBucket, partitionOf } from '../../src/core/placement/index.js'
+import { autoPartitionCount } from '../../src/core/cluster-map/index.js'
+import { bucketOf, databaseBucket, partitionOf } from '../../src/core/placement/index.js'
 import { segmentLogOptions } from '../../src/disk/log/index.js'
 import { defaultTuning } from '../../src/ports/index.js'
 import { waitUntilReady } from '../node/scaling-world.js'
-import { OPERATIONS } from './operations.js'
+import { keyOf, OPERATIONS } from './operations.js'
 import type { Operation } from './operations.js'
 import type { Costs, CostTable } from './table.js'
 
@@ -26,7 +28,9 @@ const LOADS = [
   { clientCount: 64, first: 0, count: 512 },
   { clientCount: 1, first: 512, count: 64 }
 ] as const
-type Load = (typeof LOADS)[number]
+type Load = Readonly<Record<'clientCount' | 'first' | 'count', number>>
+/** The sizes at which a set is measured with 32 clients for each node. It should cost about the same at all of them. */
+const NODE_COUNTS = [3, 12]
 
 /**
  * The duration of a disk flush. Disks and links have fixed delays, so that an unrelated change that shifts random
@@ -49,7 +53,7 @@ const CATCH_UP_MS = 100
  */
 const DRAIN_MS = 12_000
 
-async function startCluster(seed: string, partitions: number): Promise<World> {
+async function startCluster(seed: string, partitions: number, nodeCount = 3): Promise<World> {
   const world = new World({
     seed,
     tuning: defaultTuning,
@@ -58,16 +62,18 @@ async function startCluster(seed: string, partitions: number): Promise<World> {
     flushUsMax: FLUSH_US,
     segments: { ...segmentLogOptions(AVAILABLE_BYTES, Infinity), tickUs: 1_000_000, paddedOneIn: 0 }
   })
-  for (const name of 'abc') {
+  const names = Array.from({ length: nodeCount }, (_, index) => String.fromCodePoint(97 + index))
+  for (const name of names) {
     if (name === 'a') world.add(name, { kind: 'lone', partitions, replicas: 3 })
     else world.add(name, { kind: 'joiner' }, [world.node('a').address])
     world.start(name)
     await waitUntilReady(world, name)
   }
-  const isBalanced = ({ driver }: VirtualNode): boolean =>
-    driver?.status().partitions.replicas === partitions &&
-    driver.status().partitions.masters <= Math.ceil(partitions / 3) &&
-    driver.partitions().every(({ master, preferred }) => master === preferred)
+  const isBalanced = ({ driver }: VirtualNode): boolean => {
+    const reports = driver?.partitions() ?? []
+    const placement = reports.map(({ master = '', slaves }) => [master, ...slaves])
+    return reports.every(({ master, preferred }) => master === preferred) && !findBalanceViolation(placement, names, 3)
+  }
   do {
     assert(world.nowMs < 600_000, 'the masters do not become balanced')
     await world.run(DRAIN_MS)
@@ -86,22 +92,28 @@ function findEntryNode(world: World, partitions: number): VirtualNode {
   return node
 }
 
+/** Chooses the node to which a client sends the operation with this number. */
+type Route = (client: number, number: number) => VirtualNode
+
 /** Runs a load in a closed loop: each client sends its next operation when it has a response. */
-async function runClients(world: World, node: VirtualNode, operation: Operation, load: Load): Promise<void> {
+async function runClients(world: World, route: Route, operation: Operation, load: Load): Promise<void> {
   const { events } = world
-  let [sentCount, succeededCount, arrivalUs] = [0, 0, 0]
-  const send = (): void => {
+  let [sentCount, succeededCount] = [0, 0]
+  const arrivalsUs = new Map<VirtualNode, number>()
+  const send = (client: number): void => {
     if (sentCount === load.count) return
     const number = load.first + sentCount++
-    arrivalUs = Math.max(arrivalUs + CLIENT_US.gap, events.nowUs + CLIENT_US.roundTrip)
+    const node = route(client, number)
+    const arrivalUs = Math.max((arrivalsUs.get(node) ?? 0) + CLIENT_US.gap, events.nowUs + CLIENT_US.roundTrip)
+    arrivalsUs.set(node, arrivalUs)
     events.after(arrivalUs - events.nowUs, () => {
       operation(node, number, (hasSucceeded) => {
         succeededCount += Number(hasSucceeded)
-        send()
+        send(client)
       })
     })
   }
-  for (let client = 0; client < load.clientCount; client++) send()
+  for (let client = 0; client < load.clientCount; client++) send(client)
   const isComplete = await world.until(() => succeededCount === load.count, 60_000)
   assert(isComplete, `only ${succeededCount} of ${load.count} operations succeeded`)
 }
@@ -146,9 +158,24 @@ export async function measureCosts(seed = 'costs'): Promise<CostTable> {
       for (const load of LOADS) {
         // Starts at a full second, so that the number of heartbeats during a load does not depend on earlier loads.
         await world.run(1000 - (world.nowMs % 1000))
-        const costs = await countCosts(world, load.count, () => runClients(world, node, operation, load))
+        const costs = await countCosts(world, load.count, () => runClients(world, () => node, operation, load))
         table.set(`${name} partitions=${partitions} clients=${load.clientCount}`, costs)
       }
+    }
+  }
+  for (const nodeCount of NODE_COUNTS) {
+    const partitions = autoPartitionCount(nodeCount, 3)
+    const world = await startCluster(seed, partitions, nodeCount)
+    const nodes = world.running()
+    const masters = nodes[0]!.driver!.partitions().map(({ master }) => world.node(master!))
+    const routes: Record<string, Route> = {
+      master: (_, number) => masters[partitionOf(bucketOf(keyOf(number)), partitions)]!,
+      any: (client) => nodes[client % nodeCount]!
+    }
+    for (const [name, route] of Object.entries(routes)) {
+      const load = { clientCount: 32 * nodeCount, first: 0, count: 12 * 32 * nodeCount }
+      const costs = await countCosts(world, load.count, () => runClients(world, route, OPERATIONS['set']!, load))
+      table.set(`set nodes=${nodeCount} to=${name}`, costs)
     }
   }
   return table

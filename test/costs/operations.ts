@@ -14,7 +14,7 @@ const BATCH_SET_COUNT = 4
 const SCRIPT_TEXT = "return redis.call('hset', KEYS[2], ARGV[1], redis.call('incr', KEYS[1]))"
 const SCRIPT = { text: SCRIPT_TEXT, sum: createHash('sha1').update(SCRIPT_TEXT).digest('hex') }
 
-const keyOf = (number: number): Buffer => Buffer.from(`key-${number}`)
+export const keyOf = (number: number): Buffer => Buffer.from(`key-${number}`)
 /** Spreads consecutive numbers over the leaves of a collection's tree. */
 const scatter = (number: number): string => String((number * 61_803) % 100_000).padStart(12, '0')
 

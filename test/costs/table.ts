@@ -23,7 +23,7 @@ const formatLine = (name: string, cells: ReadonlyArray<string | number>): string
   `${name.padEnd(32)}${cells.map((cell) => String(cell).padStart(11)).join('')}\n`
 
 export const formatTable = (table: CostTable): string =>
-  formatLine('per operation, on three nodes', COLUMNS) +
+  formatLine('per operation (default: 3 nodes)', COLUMNS) +
   [...table]
     .map(([name, costs]) =>
       formatLine(
