@@ -112,7 +112,7 @@ function membersOf(
   }
   const scrubs = new Map(surveyed.map(({ name, scrub }) => [name, scrub]))
   return members.map((member) => {
-    const { name, http, self, leaving, revoked, zone } = member
+    const { name, http, self, leaving, revoked, zone, group } = member
     const scrub = scrubs.get(name)
     const replicaTransfer = moves.replicaTransfer.get(name)
     return {
@@ -124,6 +124,7 @@ function membersOf(
       revoked,
       relayed: relayedOf(relayed, name),
       ...(zone === undefined ? {} : { zone }),
+      ...(group === undefined ? {} : { group }),
       ...(replicaTransfer === undefined ? {} : { replicaTransfer }),
       ...(scrub === undefined ? {} : { scrub }),
       replicas: (masters.get(name) ?? 0) + (slaves.get(name) ?? 0),

@@ -36,7 +36,7 @@ export interface Health {
 
 export interface OverviewMember extends Pick<
   MemberReport,
-  'name' | 'health' | 'http' | 'self' | 'leaving' | 'revoked' | 'relayed' | 'zone'
+  'name' | 'health' | 'http' | 'self' | 'leaving' | 'revoked' | 'relayed' | 'zone' | 'group'
 > {
   /**
    * `replicas` is the number of partitions with a replica on this member. `masters` is the number whose master it is.

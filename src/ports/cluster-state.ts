@@ -9,6 +9,7 @@ export interface MemberState {
   readonly leaving: boolean
   readonly revoked: boolean
   readonly zone?: string
+  readonly group?: number
   /**
    * The zone in which this member wants the partitions' masters to be (its `--prefer-zone`). The cluster may use
    * another zone.

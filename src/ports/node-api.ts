@@ -237,6 +237,8 @@ export interface MemberReport {
   readonly leaving: boolean
   /** The member's zone according to the cluster map. Absent if it has none. */
   readonly zone?: string
+  /** The member's replica group, from 1. Absent if it has no replicas, or the cluster has only one group. */
+  readonly group?: number
   /** Whether an operator has revoked the node. Its `health` is then `dead`, even if it runs. */
   readonly revoked: boolean
   /**

@@ -86,6 +86,14 @@ suite('gokeydb members', ({ test }) => {
     ])
   })
 
+  test('shows the replica groups, if there are several', () => {
+    const table = renderMembers([
+      { ...MEMBER, group: 2 },
+      { ...MEMBER, name: 'node2', self: false }
+    ])
+    expect.match(table, /^NAME +GROUP +STATE.*\nnode1 \* +2 +alive.*\nnode2 +- +alive/)
+  })
+
   test('fits 100 columns with long names and addresses', () => {
     const host = 'gokeydb-0.gokeydb.default.svc.cluster.local'
     const long = {

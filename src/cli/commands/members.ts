@@ -11,6 +11,7 @@ import type { Member } from '../requests/responses.js'
 const COLUMN_NAMES = [
   'NAME',
   'ZONE',
+  'GROUP',
   'STATE',
   'SINCE',
   'VERSION',
@@ -26,7 +27,7 @@ export const membersCommand = defineCommand({
   details: `It also says how many members may be lost now, and what to do if some are.
 
 The queried node is marked with *. SINCE is how long it has seen the member in that state, not the
-uptime.
+uptime. The members of a GROUP share their partitions.
 --json also has peer ids, multiaddrs, round trip times, and how often each member has started.`,
   flags: { ...ONE_NODE_FLAGS, json: JSON_FLAG },
   parse: (args) => ({ urls: readNodes(args), json: args.has('json') }),
@@ -106,9 +107,11 @@ function peerAddressText({ multiaddrs }: Member): string {
 export function renderMembers(members: readonly Member[]): string {
   const isMapKnown = members.some(({ memberId }) => typeof memberId === 'number')
   const hasZones = members.some(({ zone }) => zone !== undefined)
+  const hasGroups = members.some(({ group }) => group !== undefined)
   const rows = members.map((member) => [
     `${member.name}${member.self ? ' *' : ''}`,
     ...(hasZones ? [member.zone ?? '-'] : []),
+    ...(hasGroups ? [String(member.group ?? '-')] : []),
     member.revoked
       ? 'revoked'
       : isMapKnown && member.memberId === null && isUnreachable(member.health)
@@ -121,5 +124,6 @@ export function renderMembers(members: readonly Member[]): string {
     member.http === '' ? '-' : member.http.replace('http://', ''),
     peerAddressText(member)
   ])
-  return formatTable([COLUMN_NAMES.filter((name) => hasZones || name !== 'ZONE'), ...rows])
+  const names = COLUMN_NAMES.filter((name) => (hasZones || name !== 'ZONE') && (hasGroups || name !== 'GROUP'))
+  return formatTable([names, ...rows])
 }

@@ -6,7 +6,7 @@ import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterState, GroupState, MasterNews, MemberState } from '../../ports/index.js'
 import type { SurveyResults } from './survey.js'
 import { hasData } from '../coordinator/master-report-store.js'
-import { relayedLinks } from './reports.js'
+import { groupsIn, relayedLinks } from './reports.js'
 import type { NodeView } from './reports.js'
 
 const NONE: readonly never[] = []
@@ -125,6 +125,7 @@ function memberStates(
         leaving,
         revoked,
         ...zonesOf(zones),
+        ...groupsIn(map).get(id),
         health: revoked ? 'dead' : (record?.health ?? 'unknown'),
         http: record?.http ?? '',
         hasJoined: peer !== undefined,

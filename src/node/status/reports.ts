@@ -1,6 +1,8 @@
-import { unreachable } from '../../base/index.js'
+import { memoize, unreachable } from '../../base/index.js'
 import type { MemberId, PartitionId } from '../../base/index.js'
 import { memberById, memberByPeer, memberName, zonesOf } from '../../core/cluster-map/index.js'
+import { findGroups } from '../../core/placement/index.js'
+import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { MemberReport, NodeCounts, PartitionReport, RelayedLink, ReplicaRole } from '../../ports/index.js'
 import { relayedOf } from '../../ports/index.js'
 import type { DuplicateClusterDetector } from '../peers/duplicate-cluster-detector.js'
@@ -80,6 +82,13 @@ export function relayedLinks({ cluster: { map }, relayManager }: NodeView): Rela
 /** Number of partitions that have no master, as far as this node knows. */
 export const masterless = (view: NodeView): number => masterlessCount(mastersView(view))
 
+/** The `group` of each member's report. Empty if the map has only one replica group. */
+export const groupsIn = memoize((map: ClusterMap): ReadonlyMap<MemberId | undefined, { readonly group: number }> => {
+  const groups = findGroups(map.partitions.map(({ replicas }) => replicas))
+  const entries = groups.flatMap((group, index) => group.map((member) => [member, { group: index + 1 }] as const))
+  return new Map(groups.length > 1 ? entries : [])
+})
+
 /**
  * Reports about all members in the cluster map, all other peers known to the membership protocol, and the connected
  * members without replicas: this node first, then the rest by name.
@@ -91,6 +100,7 @@ export function memberReports(view: NodeView): MemberReport[] {
   const { map } = cluster
   const replicasOf = (id: MemberId | undefined): number | undefined =>
     map && map.partitions.reduce((count, { replicas }) => count + Number(id !== undefined && replicas.includes(id)), 0)
+  const groups = map && groupsIn(map)
   for (const { record, sinceMs, rttMs, localHealth } of peerManager.membership.members()) {
     const member = map && memberByPeer(map, record.peer) // also finds a revoked node
     const memberId = member?.id
@@ -116,6 +126,7 @@ export function memberReports(view: NodeView): MemberReport[] {
       ...zonesOf({ zone: member?.zone }),
       revoked: cluster.entry.isRevoked(record.peer),
       replicas: replicasOf(memberId),
+      ...groups?.get(memberId),
       ...(record.peer === options.peer && options.hasNoReplicas === true ? { hasNoReplicas: true } : {})
     })
   }
@@ -162,7 +173,8 @@ export function memberReports(view: NodeView): MemberReport[] {
       leaving: member.leaving,
       ...zonesOf({ zone: member.zone }),
       revoked: member.peer !== undefined && cluster.entry.isRevoked(member.peer),
-      replicas: replicasOf(member.id)
+      replicas: replicasOf(member.id),
+      ...groups?.get(member.id)
     })
   }
   return [...reports.values()].sort((a, b) => Number(b.self) - Number(a.self) || (a.name < b.name ? -1 : 1))

@@ -29,7 +29,11 @@ export function Nodes({ overview, chosenNode, onChoose }: NodesProps): JSX.Eleme
   const zones = overview.zones ?? []
   const rankOf = ({ health }: Member): number => Number(members.length > UNSCROLLED_COUNT_MAX && health === 'alive')
   const rows = members.toSorted(
-    (a, b) => rankOf(a) - rankOf(b) || byName(a.zone ?? '', b.zone ?? '') || byName(a.name, b.name)
+    (a, b) =>
+      rankOf(a) - rankOf(b) ||
+      (a.group ?? 0) - (b.group ?? 0) ||
+      byName(a.zone ?? '', b.zone ?? '') ||
+      byName(a.name, b.name)
   )
   const columns: Array<Column<Member>> = [
     {
@@ -50,6 +54,9 @@ export function Nodes({ overview, chosenNode, onChoose }: NodesProps): JSX.Eleme
       )
     },
     ...(zones.length === 0 ? [] : [{ title: 'Zone', cell: ({ zone }: Member) => zone ?? '–' }]),
+    ...(members.some(({ group }) => group !== undefined)
+      ? [{ title: 'Group', cell: ({ group }: Member) => String(group ?? '–'), isNumber: true }]
+      : []),
     { title: 'State', cell: stateOf },
     { title: 'Masters', cell: ({ masters }) => formatCount(masters), isNumber: true },
     { title: 'Replicas', cell: ({ replicas }) => formatCount(replicas), isNumber: true },

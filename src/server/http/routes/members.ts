@@ -32,6 +32,7 @@ const memberSchema = s.namedObject(
     localHealth: s.nullable(s.integer()),
     leaving: s.boolean(),
     zone: s.optional(s.string('Absent if it has none.')),
+    group: s.optional(s.integer('Its replica group, from 1. Absent without replicas, or if there is only one group.')),
     revoked: s.boolean(),
     replicas: s.nullable(s.integer()),
     hasNoReplicas: s.optional(s.boolean('Only for a member without replicas.')),

@@ -65,6 +65,7 @@ const overviewSchema = s.namedObject('Overview', {
       revoked: s.boolean(),
       relayed: relayedSchema,
       zone: s.optional(s.string()),
+      group: s.optional(s.integer()),
       replicaTransfer: s.optional(
         s.object({ done: s.integer(), total: s.integer() }, 'In partitions, while it gets replicas.')
       ),
