@@ -17,6 +17,7 @@ async function failOver({ listed = {}, peer = 'b', status = 202, credentials = {
   await withStubServer(
     (request) => {
       seen.push(request)
+      if (request === 'GET /livez') return [200, { peer }]
       return request === MEMBERS ? [200, { members: [{ peer, self: true, http: '' }] }] : [status, {}]
     },
     (other) => {
@@ -50,6 +51,10 @@ suite('a long-running command', ({ test }) => {
 
   test("sends no change to a node of another cluster that has taken a member's address", async () => {
     expect.equal(await failOver({ peer: 'foreign' }), [200, MEMBERS])
+  })
+
+  test('sends no token to such a node', async () => {
+    expect.equal(await failOver({ peer: 'foreign', credentials: { token: () => 'gkdb_a' } }), [200, 'GET /livez'])
   })
 
   test('returns to the given node if another denies access, unless it has credentials', async () => {

@@ -9,6 +9,7 @@ import {
   createDatabase,
   GoKeyDbError,
   invalidArgument,
+  IS_WORKERD,
   mustBe,
   unchangedError,
   withCallerStack
@@ -35,7 +36,10 @@ export interface ConnectOptions {
    * Aborting this signal makes `connect` reject with the code `aborted`. It has no effect once `connect` has resolved.
    */
   readonly signal?: AbortSignal | undefined
-  /** Whether the other nodes are learned from the given ones. Turn it off behind a proxy. Default: true. */
+  /**
+   * Whether the other nodes are learned from the given ones, so that calls go straight to the nodes that hold their
+   * keys. Turn it off if no call may bypass a proxy. Default: true.
+   */
   readonly discover?: boolean | undefined
   /**
    * A custom `fetch` that sends the requests. Default: `node:http` and `node:https` in Node.js, and the global `fetch`
@@ -81,7 +85,8 @@ export async function connect(
     certificate,
     ca,
     timeoutMs: checkTimeout(given.timeout),
-    discover: checkBoolean('options.discover', given.discover ?? true)
+    discover: checkBoolean('options.discover', given.discover ?? true),
+    routes: !IS_WORKERD // it allows few subrequests, and none in the background
   })
   try {
     await backend.members({ signal })

@@ -1,5 +1,8 @@
 /** Decides which of the members' addresses a client may use. */
+import { BUCKET_BITS } from '../../core/placement/key-bucket.js'
+import { isObject } from './failures.js'
 import type { JsonObject } from './failures.js'
+import type { Route } from './request-router.js'
 
 /** Whether the host of a URL is a loopback or wildcard address. */
 const isLocal = (url: string): boolean =>
@@ -24,4 +27,24 @@ export function learnedUrls(members: readonly JsonObject[], reporterUrl: string,
     .filter((member) => isAdmitted(member) && member['health'] !== 'left')
     .flatMap(({ http }) => parseOrigin(http) ?? [])
     .filter((url) => (!needsTls || url.startsWith('https:')) && (isLocal(reporterUrl) || !isLocal(url)))
+}
+
+/**
+ * The `routes` of a response of `/v1/members`. Malformed ones are left out, since routing is only an optimization.
+ * @param nodeOf gives the node at which the client may reach a member
+ */
+export function parseRoutes<Node>(
+  json: JsonObject | undefined,
+  members: readonly JsonObject[],
+  nodeOf: (member: JsonObject) => Node | undefined
+): Array<Route<Node>> {
+  const alive = members.filter((member) => isAdmitted(member) && member['health'] === 'alive')
+  const byName = new Map(alive.map((member) => [member['name'], nodeOf(member)]))
+  const listOf = (value: unknown): unknown[] => (Array.isArray(value) ? value : [])
+  return listOf(json?.['routes'])
+    .filter(isObject)
+    .map((route) => ({
+      lastBucket: Math.min(Number(route['lastBucket']), 2 ** BUCKET_BITS - 1),
+      nodes: listOf(route['members']).map((name) => byName.get(name))
+    }))
 }

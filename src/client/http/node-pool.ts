@@ -13,13 +13,15 @@ import {
   within
 } from '../database/index.js'
 import type { RequestOptions } from '../database/index.js'
-import { isAdmitted, learnedUrls, parseOrigin } from './discovery.js'
+import { isAdmitted, learnedUrls, parseOrigin, parseRoutes } from './discovery.js'
 import { HttpExchange } from './exchange.js'
 import type { BufferedResponse } from './exchange.js'
 import { FailureDetector } from './failure-detector.js'
 import { RetryTracker, unreachable } from './failures.js'
 import type { Effect, JsonObject } from './failures.js'
 import { readObjects, parseObject } from './json.js'
+import { RequestRouter } from './request-router.js'
+import type { Affinity } from './request-router.js'
 import { createSender } from './send.js'
 import type { Incoming, Outgoing, Sender, SenderOptions } from './send.js'
 
@@ -41,7 +43,12 @@ const avoidances = exponentialDelays(2000, 60_000)
  */
 const LEARN_EVERY_MS = 30_000
 const LEARN_EVERY_MS_MIN = 1000
+/** The timeout of a node's check for routing, in ms. It is short, because a pending check keeps the process alive. */
+const CHECK_MS = 1000
+const FOREIGN_NODE = 'another node has this address, which is no member of this cluster'
 const MEMBERS = { method: 'GET', path: '/v1/members', effect: 'read', deadlineMs: 'none' } as const
+const MEMBERS_AND_ROUTES = { ...MEMBERS, path: '/v1/members?routes' } as const
+const LIVENESS = { method: 'GET', path: '/livez' } as const
 
 export interface NodePoolOptions extends SenderOptions {
   /** At least one `http://HOST:PORT` or `https://HOST:PORT`, of nodes of one cluster. */
@@ -52,6 +59,8 @@ export interface NodePoolOptions extends SenderOptions {
   readonly timeoutMs?: number | undefined
   /** Whether the addresses of the other members are learned. Default: false. */
   readonly discover?: boolean | undefined
+  /** Whether `route` may choose other nodes than the current one. Needs `discover`. Default: false. */
+  readonly routes?: boolean
   /** Rewrites each member URL that `discover` finds. Requests are sent to the returned URL. */
   readonly rewriteUrl?: (url: string) => string
 }
@@ -88,10 +97,14 @@ export interface Node {
    */
   learnedAtMs: number
   learning: Promise<void> | undefined
+  succeededAtMs: number
   hasFailed: boolean
 }
 
-/** The nodes of one cluster. Requests go to one of them until it fails, and then to the next that is not in backoff. */
+/**
+ * The nodes of one cluster. Requests that are not routed go to one of them until it fails, and then to the next that is
+ * not in backoff.
+ */
 export class NodePool {
   readonly timeoutMs: number
   /** By how many ms the cluster's time is ahead of this machine's wall clock. A wrong value only costs a retry. */
@@ -99,8 +112,10 @@ export class NodePool {
   readonly #given: readonly string[]
   readonly #token: NodePoolOptions['token']
   readonly #discovers: boolean
+  readonly #routes: boolean
   readonly #rewriteUrl: (url: string) => string
   readonly #sender: Sender
+  readonly #router: RequestRouter<Node>
   /** The configured nodes, then the discovered ones. */
   #nodes: readonly Node[]
   #current: Node
@@ -108,7 +123,6 @@ export class NodePool {
   #peers: ReadonlySet<unknown> = new Set()
   /** How many nodes have failed since the last success. */
   #failureCount = 0
-  #succeededAtMs = -Infinity
   #hasResponded = false
   #closing = new AbortController()
 
@@ -127,8 +141,14 @@ export class NodePool {
     this.#token = token === undefined || typeof token === 'function' ? token : checkToken(token)
     this.timeoutMs = timeoutMs
     this.#discovers = discover
+    this.#routes = discover && options.routes === true
     this.#rewriteUrl = options.rewriteUrl ?? ((url) => url)
     this.#sender = createSender(options)
+    this.#router = new RequestRouter({
+      current: () => this.#current,
+      check: (node) => succeeds(this.#members(node, CHECK_MS, this.#closing.signal)),
+      onStale: () => this.#expireMembers(this.#current)
+    })
   }
 
   get count(): number {
@@ -146,6 +166,18 @@ export class NodePool {
   /** The node for the next request. */
   get current(): Node {
     return this.#current
+  }
+
+  /** The node for the first attempt of a call on a bucket. */
+  route(bucket: number, affinity: Affinity, now: number): Node {
+    const node = this.#router.choose(bucket, affinity, now)
+    const current = this.#current
+    // The routes come from the current node, which may get no other requests.
+    if (node !== current && now > current.learnedAtMs + LEARN_EVERY_MS && current.learning === undefined) {
+      current.learning = this.#learn(current, CHECK_MS)
+      current.learning.catch(() => this.#moveOn(current))
+    }
+    return node
   }
 
   /**
@@ -222,8 +254,9 @@ export class NodePool {
 
   recordSuccess(node: Node): void {
     this.#failureCount = 0
-    this.#succeededAtMs = nowMs()
+    node.succeededAtMs = nowMs()
     node.avoidance.reset()
+    this.#router.recordSuccess(node)
   }
 
   /** Records a failed attempt. @param error must be temporary */
@@ -241,11 +274,12 @@ export class NodePool {
    * Records an aborted request, so that callers who always abort before the timeout also fail over from a frozen node.
    */
   recordAbandoned(node: Node, sentMs: number): void {
-    if (this.#succeededAtMs < sentMs && nowMs() - sentMs >= SLOW_MS_MIN) this.#moveOn(node)
+    if (node.succeededAtMs < sentMs && nowMs() - sentMs >= SLOW_MS_MIN) this.#moveOn(node)
   }
 
-  /** Fails over to another node for the next request, if `node` is still the current one. */
+  /** Stops routing to a node. If it is still the current one, also fails over to another for the next request. */
   #moveOn(node: Node, preferred?: Node): void {
+    this.#router.recordFailure(node)
     if (node !== this.#current) return
     const now = nowMs()
     const others = this.#listOthers(node)
@@ -253,8 +287,12 @@ export class NodePool {
     const skipsAvoided = ++this.#failureCount <= this.#nodes.length
     const next =
       preferred ?? others.find(({ avoidance }) => !skipsAvoided || now >= avoidance.untilMs) ?? others[0] ?? node
-    if (now > next.learnedAtMs + LEARN_EVERY_MS_MIN) next.learnedAtMs = -Infinity
+    this.#expireMembers(next)
     this.#current = next
+  }
+
+  #expireMembers(node: Node): void {
+    if (nowMs() > node.learnedAtMs + LEARN_EVERY_MS_MIN) node.learnedAtMs = -Infinity
   }
 
   /** The nodes other than `node`, in failover order. */
@@ -271,7 +309,7 @@ export class NodePool {
         () =>
           new FailureDetector<Node>({
             listAlternatives: () => this.#listOthers(node).filter(({ avoidance }) => nowMs() >= avoidance.untilMs),
-            probe: (signal, target = node) => this.#probe(target, signal),
+            probe: (signal, target = node) => succeeds(this.#probe(target, Infinity, signal)),
             onFrozen: (alternative) => {
               this.#moveOn(node, alternative)
             }
@@ -280,21 +318,17 @@ export class NodePool {
       streams: new WeakSet(),
       learnedAtMs: -Infinity,
       learning: undefined,
+      succeededAtMs: -Infinity,
       hasFailed: false
     }
     return node
   }
 
-  /** Whether a node reports that its process runs. That needs no token, and counts against no rate limit. */
-  async #probe({ url }: Node, signal: AbortSignal): Promise<boolean> {
-    const exchange = new HttpExchange(url, Infinity)
-    try {
-      await exchange.send(this.#sender, { method: 'GET', path: '/livez' }, signal)
-      await exchange.read()
-      return true
-    } catch {
-      return false
-    }
+  /** Requests `/livez`, which needs no token, and counts against no rate limit. */
+  async #probe({ url }: Node, silenceMs: number, signal: AbortSignal | undefined): Promise<BufferedResponse> {
+    const exchange = new HttpExchange(url, silenceMs)
+    await exchange.send(this.#sender, LIVENESS, signal)
+    return exchange.read()
   }
 
   /** Closes all connections. Later requests open new ones. */
@@ -386,11 +420,17 @@ export class NodePool {
   async #members(node: Node, attemptMs: number, signal: AbortSignal | undefined): Promise<readonly JsonObject[]> {
     const isGiven = this.#given.includes(node.url)
     try {
-      const response = await (await this.#send(node, MEMBERS, attemptMs, signal)).read()
-      const members = readObjects(parseObject(response.body), 'members')
+      if (!isGiven && this.#token !== undefined) {
+        const { body } = await this.#probe(node, attemptMs, signal)
+        if (!this.#peers.has(parseObject(body)?.['peer'])) throw new Error(FOREIGN_NODE)
+      }
+      const learnsRoutes = this.#routes && node === this.#current // any other node may be isolated
+      const request = learnsRoutes ? MEMBERS_AND_ROUTES : MEMBERS
+      const response = await (await this.#send(node, request, attemptMs, signal)).read()
+      const json = parseObject(response.body)
+      const members = readObjects(json, 'members')
       const self = members.find((member) => member['self'] === true && isAdmitted(member))
-      if (!isGiven && (self === undefined || !this.#peers.has(self['peer'])))
-        throw new Error('another node has this address, which is no member of this cluster')
+      if (!isGiven && (self === undefined || !this.#peers.has(self['peer']))) throw new Error(FOREIGN_NODE)
       node.learnedAtMs = nowMs()
       const timeMs = Number(response.header('x-cluster-time'))
       if (timeMs > 0) this.clockOffsetMs = timeMs - wallMs()
@@ -400,6 +440,12 @@ export class NodePool {
         this.#nodes = [...urls].map((url) => known.get(url) ?? this.#createNode(url))
         this.#peers = new Set(members.filter(isAdmitted).map(({ peer }) => peer))
       }
+      if (learnsRoutes) {
+        const byUrl = new Map(this.#nodes.map((each) => [each.url, each]))
+        const nodeOf = (member: JsonObject): Node | undefined =>
+          member === self ? node : byUrl.get(this.#rewriteUrl(learnedUrls([member], node.url, this.#given)[0] ?? ''))
+        this.#router.update(parseRoutes(json, members, nodeOf))
+      }
       return members
     } catch (error) {
       if (isGiven) throw error
@@ -408,6 +454,12 @@ export class NodePool {
     }
   }
 }
+
+const succeeds = (work: Promise<unknown>): Promise<boolean> =>
+  work.then(
+    () => true,
+    () => false
+  )
 
 async function resolveToken(getToken: () => string | Promise<string>): Promise<string> {
   try {

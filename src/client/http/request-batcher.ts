@@ -14,7 +14,7 @@ import {
   wallMs
 } from '../database/index.js'
 import type { Program, ProgramResponse, RequestOptions, Transaction, TransactionResponse } from '../database/index.js'
-import type { NodePool } from './node-pool.js'
+import type { Node, NodePool } from './node-pool.js'
 import { RESPONSE_BYTES_MAX } from './exchange.js'
 import { RetryTracker, unexpectedResponse, unreachable, type JsonObject } from './failures.js'
 import {
@@ -25,6 +25,7 @@ import {
   stepJson,
   parseTransactionResponse
 } from './json.js'
+import { firstBucketOf } from './session.js'
 import type { IdempotencySession, SlotPool } from './session.js'
 
 /**
@@ -35,7 +36,7 @@ const REQUEST_CALL_COUNT_MAX = 500
 /** The maximum length of a request, in characters of JSON. A request with only one transaction may exceed it. */
 const REQUEST_LENGTH_MAX = 256 * 1024
 /**
- * The maximum number of requests in flight, each on its own connection. Further calls wait, and form larger batches.
+ * Once this many requests are in flight, each on its own connection, further calls wait, and form larger batches.
  */
 const REQUEST_COUNT_MAX = 64
 /** The maximum number of calls in flight. By default, a node accepts 10,000 from all its clients together. */
@@ -49,6 +50,7 @@ interface Call {
   /** The transaction, encoded as JSON, without its slot, sequence number and deadline. */
   readonly json: string
   readonly length: number
+  readonly bucket: number
   /** The pool of idempotency slots for the bucket that this call writes to. Undefined for a read. */
   readonly slots: SlotPool | undefined
   readonly attempts: RetryTracker
@@ -81,6 +83,12 @@ interface InFlightRequest {
   openCount: number
   /** Aborts this batched HTTP request once no caller waits for any of the calls in it. */
   readonly abandoned: AbortController
+}
+
+/** The calls of one request. `length` is that of their JSON. */
+interface Batch {
+  readonly calls: Call[]
+  length: number
 }
 
 interface Lane {
@@ -121,29 +129,30 @@ export class RequestBatcher {
 
   transact(transaction: Transaction, options: RequestOptions): Promise<TransactionResponse> {
     const { database, checks, operations } = transaction
-    const slots = isWrite(transaction) ? this.#session.slotsOf(database, (checks[0] ?? operations[0])?.key) : undefined
-    return this.#add(encodeTransaction(transaction), slots, parseTransactionResponse, options)
+    const bucket = firstBucketOf(database, (checks[0] ?? operations[0])?.key)
+    return this.#add(encodeTransaction(transaction), bucket, isWrite(transaction), parseTransactionResponse, options)
   }
 
   run(program: Program, options: RequestOptions): Promise<ProgramResponse> {
     const { database, checks, commands, isReadOnly } = program
-    const slots = isReadOnly ? undefined : this.#session.slotsOf(database, checks[0]?.key ?? commands[0]?.[1])
-    return this.#add(encodeProgram(program), slots, parseProgramResponse, options)
+    const bucket = firstBucketOf(database, checks[0]?.key ?? commands[0]?.[1])
+    return this.#add(encodeProgram(program), bucket, !isReadOnly, parseProgramResponse, options)
   }
 
   #add<Response>(
     json: string,
-    slots: SlotPool | undefined,
+    bucket: number,
+    writes: boolean,
     parse: (line: JsonObject) => Response,
     { timeoutMs, signal, consistency }: RequestOptions
   ): Promise<Response> {
     return new Promise((resolve, reject) => {
-      const writes = slots !== undefined
       const attempts = new RetryTracker(writes ? 'repeatable' : 'read', timeoutMs ?? this.#nodes.timeoutMs)
       const call: Call = {
         json,
         length: json.length,
-        slots,
+        bucket,
+        slots: writes ? this.#session.slotsOf(bucket) : undefined,
         attempts,
         lane: 2 * (32 - Math.clz32(attempts.attemptMs)) + Number(!writes && consistency === 'local'),
         hasDefaultTimeout: timeoutMs === undefined,
@@ -182,9 +191,9 @@ export class RequestBatcher {
       this.#movedAtMs = Math.min(this.#movedAtMs, nowMs())
       for (const [key, lane] of [...this.#lanes].sort(([one], [other]) => one - other)) {
         while (this.#requestCount < REQUEST_COUNT_MAX) {
-          const calls = this.#take(lane)
-          if (calls.length === 0) break
-          void this.#send(calls)
+          const batches = this.#take(lane)
+          if (batches.size === 0) break
+          for (const [node, { calls }] of batches) void this.#send(node, calls)
         }
         if (2 * lane.index >= lane.fresh.length) [lane.fresh, lane.index] = [lane.fresh.slice(lane.index), 0]
         if (lane.again.length + lane.fresh.length === 0) this.#lanes.delete(key)
@@ -192,23 +201,33 @@ export class RequestBatcher {
     })
   }
 
-  /** Removes as many calls from a lane as fit into the next request, retries first. */
-  #take(lane: Lane): Call[] {
+  /** Removes calls from a lane, retries first, until the next request to one of their nodes is full. */
+  #take(lane: Lane): Map<Node, Batch> {
     const now = nowMs()
     const deadlineMs = Math.max(0, Math.round(wallMs() + this.#nodes.clockOffsetMs)) + DEADLINE_MS
-    const calls: Call[] = []
-    for (let length = 0; calls.length < REQUEST_CALL_COUNT_MAX;) {
+    const batches = new Map<Node, Batch>()
+    for (;;) {
       const call = lane.again.at(-1) ?? lane.fresh[lane.index]
       if (call === undefined) break
       if (this.#isLive(call, now)) {
-        if (calls.length > 0 && length + call.length > REQUEST_LENGTH_MAX) break
+        const node = this.#nodeFor(call, now)
+        const batch = batches.get(node) ?? { calls: [], length: 0 }
+        const count = batch.calls.length
+        if (count === REQUEST_CALL_COUNT_MAX || (count > 0 && batch.length + call.length > REQUEST_LENGTH_MAX)) break
         if (!call.hasBegun && !this.#begin(call, deadlineMs)) break
-        length += call.length
-        calls.push(call)
+        batch.length += call.length
+        if (batch.calls.push(call) === 1) batches.set(node, batch)
       }
       if (lane.again.pop() === undefined) lane.index++
     }
-    return calls
+    return batches
+  }
+
+  #nodeFor({ hasBegun, bucket, slots, lane }: Call, now: number): Node {
+    if (hasBegun) return this.#nodes.current
+    if (lane % 2 === 1) return this.#nodes.route(bucket, 'nearest', now)
+    // A slave asks the master before it serves a read, which pays only if several reads share that request.
+    return this.#nodes.route(bucket, slots !== undefined || this.#pending.size === 1 ? 'master' : 'replica', now)
   }
 
   /**
@@ -229,9 +248,8 @@ export class RequestBatcher {
     return true
   }
 
-  async #send(calls: readonly Call[]): Promise<void> {
+  async #send(node: Node, calls: readonly Call[]): Promise<void> {
     const nodes = this.#nodes
-    const node = nodes.current
     const flight: InFlightRequest = { url: node.url, openCount: calls.length, abandoned: new AbortController() }
     const { signal } = flight.abandoned
     let attemptMs = Infinity

@@ -14,6 +14,10 @@ export interface SlotPool {
   count: number
 }
 
+/** The bucket of a transaction. It must be computed as in the server's `transactionBucket` and `scopeSlot`. */
+export const firstBucketOf = (database: number, firstKey: Bytes = ''): number =>
+  database === 0 ? bucketOf(bytesOf(firstKey)) : databaseBucket(database)
+
 /** The idempotency keys of one client. */
 export class IdempotencySession {
   readonly id = randomId()
@@ -23,12 +27,7 @@ export class IdempotencySession {
   isExhausted = false
   readonly #slotsByBucket: SlotPool[] = []
 
-  /**
-   * The pool of idempotency slots for the bucket to which a transaction is routed. The bucket must be computed as in
-   * the server's `transactionBucket` and `scopeSlot`.
-   */
-  slotsOf(database: number, firstKey: Bytes = ''): SlotPool {
-    const bucket = database === 0 ? bucketOf(bytesOf(firstKey)) : databaseBucket(database)
+  slotsOf(bucket: number): SlotPool {
     return (this.#slotsByBucket[bucket] ??= { free: [], count: 0 })
   }
 

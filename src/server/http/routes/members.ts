@@ -1,5 +1,6 @@
 import * as v from 'valibot'
 import { memoize } from '../../../base/index.js'
+import type { NodeApi, PartitionReport } from '../../../ports/index.js'
 import { type Route, respondToChange, changeResponses, changeRoute, s, timeout } from '../declaration/index.js'
 import { hasQueryFlag } from '../request/form.js'
 import { jsonBytes } from '../response/to-json.js'
@@ -59,6 +60,20 @@ const memberSchema = s.namedObject(
   'The fields from `response` on come only with `verbose`.'
 )
 
+const routesSchema = s.array(
+  s.object({ lastBucket: s.integer(), members: s.array(s.string(), 'The master first, or else the preferred one.') }),
+  'The partitions, in the order of their buckets.'
+)
+
+function routesOf(api: Pick<NodeApi, 'map' | 'partitions'>): object[] {
+  // The map is the stored one, which may be older than the reports.
+  const reports = new Map<number, PartitionReport>(api.partitions().map((report) => [report.id, report]))
+  return (api.map()?.partitions ?? []).map(({ id, buckets, replicas }) => {
+    const { master, slaves = replicas } = reports.get(id) ?? {}
+    return { lastBucket: buckets.last, members: master === undefined ? slaves : [master, ...slaves] }
+  })
+}
+
 const membersJson = memoize((found: readonly object[]) => jsonBytes({ members: found }))
 
 const lostNames = v.message(
@@ -89,11 +104,16 @@ export const memberRoutes: Route[] = [
     endpoint: 'GET /v1/members',
     need: 'read',
     summary: 'The members as this node sees them',
-    fields: { verbose: s.optional(s.string('Also query each member for its own status.', '')) },
-    responses: { 200: s.object({ members: s.array(memberSchema) }) },
+    fields: {
+      verbose: s.optional(s.string('Also query each member for its own status.', '')),
+      routes: s.optional(s.string('Also say where each partition is. Excludes `verbose`.', ''))
+    },
+    responses: { 200: s.object({ members: s.array(memberSchema), routes: s.optional(routesSchema) }) },
     serve(exchange) {
       const { api } = exchange
       exchange.addHeaders('X-Cluster-Time', timeMsOf(exchange))
+      if (hasQueryFlag(exchange.query, 'routes'))
+        return exchange.report('routes', () => jsonBytes({ members: api.members(), routes: routesOf(api) }))
       if (!hasQueryFlag(exchange.query, 'verbose')) return exchange.report('members', () => membersJson(api.members()))
       // This queries every member for its status, and takes a second if one does not respond.
       exchange.report('surveyed members', () =>

@@ -18,9 +18,9 @@ export const readinessRoutes: Route[] = [
     endpoint: 'GET /livez',
     need: 'nothing',
     summary: 'The process runs',
-    responses: { 200: s.object({ live: s.boolean() }) },
+    responses: { 200: s.object({ live: s.boolean(), peer: s.optional(s.string("The node's peer id.")) }) },
     handle(exchange) {
-      exchange.succeedJson('{"live":true}')
+      exchange.succeedJson(JSON.stringify({ live: true, peer: exchange.shared.options.peer }))
     }
   }),
   {
