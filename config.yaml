@@ -73,6 +73,8 @@ network:
   # redis_port: 6379
   #   A port that speaks only the Redis protocol, such as 6379, for the first node; counted up like `port`. 0 lets the
   #   system choose. Default: none; the HTTP port serves Redis clients in any case.
+  # redis_cluster_port: 7000
+  #   A port for Redis Cluster clients, counted up like `port` (docs/how-to/redis-cluster.md). Default: none.
   # redis_database: 0
   #   The database in which a Redis connection begins: 0 to 65535, default 0. With several partitions, transactions in
   #   database 0 are faster with a common hash tag. Each other database lies in one partition and needs no tags. Give
@@ -114,6 +116,8 @@ network:
   #   The HOST:PORT at which clients reach the HTTP port of this node, if that is not where it listens, as behind a port
   #   mapping. The list of members shows it, and Redis clients in Sentinel mode are sent there. Give each node its own
   #   with --client-address or GOKEYDB_NETWORK_CLIENT_ADDRESS. Default: none. See docs/how-to/redis-failover.md.
+  # redis_cluster_address: db1.example.org:17000
+  #   Like client_address, for redis_cluster_port. Default: none.
   # zone: eu-west-1a
   #   The zone of this node, such as a rack or a data centre: a name like that of a node. The replicas of each partition
   #   are spread over the zones. If nodes in several zones share this file, give each its own with --zone or

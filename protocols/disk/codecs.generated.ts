@@ -330,6 +330,11 @@ export function writeKnownPeerRecord(writer: Writer, value: KnownPeerRecord): vo
   if (message.mark !== undefined) writer.uint(10, message.mark.mark)
   if (message.rolledBack !== undefined) writer.uint(11, message.rolledBack.position)
   if (message.rolledBack !== undefined) writer.uint(12, message.rolledBack.mark)
+  if (message.redisCluster !== undefined) {
+    assert(Buffer.byteLength(message.redisCluster) <= 256, 'HTTP address out of range')
+    assert(FORMATS.HttpAddress.test(message.redisCluster), 'malformed HTTP address')
+    writer.string(13, message.redisCluster)
+  }
 }
 
 export function readKnownPeerRecord(reader: Reader): KnownPeerRecord | undefined {
@@ -346,6 +351,7 @@ export function readKnownPeerRecord(reader: Reader): KnownPeerRecord | undefined
   let mark = 0
   let rolledBackPosition = 0
   let rolledBackMark = 0
+  let redisCluster: string | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1: {
@@ -389,6 +395,12 @@ export function readKnownPeerRecord(reader: Reader): KnownPeerRecord | undefined
       case 12:
         rolledBackMark = reader.uint()
         break
+      case 13: {
+        const item = reader.string(256)
+        if (!FORMATS.HttpAddress.test(item)) throw new DecodeError(`malformed HTTP address`)
+        redisCluster = item
+        break
+      }
       default:
         reader.skip()
         continue
@@ -420,6 +432,7 @@ export function readKnownPeerRecord(reader: Reader): KnownPeerRecord | undefined
   if (incarnation !== undefined) encoded.incarnation = incarnation
   if (left !== undefined) encoded.left = left
   if (signature !== undefined) encoded.signature = signature
+  if (redisCluster !== undefined) encoded.redisCluster = redisCluster
   const message = knownPeerConversion.fromEncoded(encoded)
   if (message === undefined) return undefined
   return message

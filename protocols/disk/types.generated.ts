@@ -147,6 +147,7 @@ export interface KnownPeerRecord {
   readonly left: boolean
   /** The peer's signature of its last membership announcement, or empty. */
   readonly signature: Uint8Array
+  readonly redisCluster?: string
   /**
    * The newest mark of the peer's disk, or undefined if the peer has announced none. Marks distinguish a disk from its
    * copies (`Lineage`).
@@ -166,6 +167,7 @@ export interface EncodedKnownPeerRecord {
   readonly incarnation?: number
   readonly left?: boolean
   readonly signature?: Uint8Array
+  readonly redisCluster?: string
   /**
    * The newest mark of the peer's disk, or undefined if the peer has announced none. Marks distinguish a disk from its
    * copies (`Lineage`).

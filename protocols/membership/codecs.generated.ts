@@ -96,6 +96,11 @@ export function writeMemberRecord(writer: Writer, value: MemberRecord): void {
   assert(message.signature.length >= 64 && message.signature.length <= 64, 'signature out of range')
   writer.bytes(8, message.signature)
   if (message.accuser !== undefined) writer.string(9, message.accuser)
+  if (message.redisCluster !== undefined) {
+    assert(Buffer.byteLength(message.redisCluster) <= 256, 'HTTP address out of range')
+    assert(FORMATS.HttpAddress.test(message.redisCluster), 'malformed HTTP address')
+    writer.string(10, message.redisCluster)
+  }
 }
 
 export function readMemberRecord(reader: Reader): MemberRecord | undefined {
@@ -110,6 +115,7 @@ export function readMemberRecord(reader: Reader): MemberRecord | undefined {
   let http!: string
   let signature!: Uint8Array
   let accuser: PeerId | undefined
+  let redisCluster: string | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -158,6 +164,12 @@ export function readMemberRecord(reader: Reader): MemberRecord | undefined {
       case 9:
         accuser = readPeerId(reader)
         break
+      case 10: {
+        const item = reader.string(256)
+        if (!FORMATS.HttpAddress.test(item)) throw new DecodeError(`malformed HTTP address`)
+        redisCluster = item
+        break
+      }
       default:
         reader.skip()
         continue
@@ -168,6 +180,7 @@ export function readMemberRecord(reader: Reader): MemberRecord | undefined {
   if (!isKnown) return undefined
   const encoded: Mutable<MemberRecord> = { peer, name, generation, incarnation, health, multiaddrs, http, signature }
   if (accuser !== undefined) encoded.accuser = accuser
+  if (redisCluster !== undefined) encoded.redisCluster = redisCluster
   const message = recordConversion.fromEncoded(encoded)
   if (message === undefined) return undefined
   return message

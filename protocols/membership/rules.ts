@@ -12,6 +12,7 @@ import type { MemberRecord } from './types.generated.js'
 export function recordSizeGuess(record: MemberRecord): number {
   let size =
     166 + record.name.length + record.http.length + (record.accuser === undefined ? 0 : record.accuser.length + 2)
+  if (record.redisCluster !== undefined) size += record.redisCluster.length + 3
   for (const multiaddr of record.multiaddrs) size += multiaddr.length + 3
   return size
 }

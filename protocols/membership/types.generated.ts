@@ -52,6 +52,8 @@ export interface MemberRecord {
    * Only with `suspect`: the member whose own probe of the suspect failed. The signature does not cover this field.
    */
   readonly accuser?: PeerId | undefined
+  /** `redis://HOST:PORT` of the member's port for Redis Cluster clients, if it has one. */
+  readonly redisCluster?: string
 }
 
 /** The common fields of probes and their responses. */

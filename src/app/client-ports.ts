@@ -10,7 +10,7 @@ import { HttpServer, httpOptionsDefault, createMiddleware } from '../server/http
 import type { HttpOptions } from '../server/http/index.js'
 import type { AdapterStats } from '../server/metrics/index.js'
 import { RedisServer, redisOptionsDefault } from '../server/redis/index.js'
-import type { RedisOptions } from '../server/redis/index.js'
+import type { RedisMode, RedisOptions } from '../server/redis/index.js'
 import type { NodePorts } from '../node/index.js'
 import { newInvite } from './invites.js'
 import { urlOf } from './node-options.js'
@@ -55,6 +55,8 @@ export interface ClientPorts {
    * Redis clients. Undefined if there is neither.
    */
   readonly redisUrl: string | undefined
+  /** Like `url`, for the port of Redis Cluster clients. Absent if there is none. */
+  readonly clusterPortUrl?: string | undefined
   /** What the node asks of its clients' connections. Absent without ports. */
   readonly forNode?: Pick<NodePorts, 'namedClients' | 'killClients' | 'onWatchUpdate' | 'recentLimitErrorCount'>
   /** Makes clients reconnect to other nodes. */
@@ -87,7 +89,7 @@ export async function openClientPorts(
   undo: Undo
 ): Promise<ClientPorts> {
   const hasHttpPort = settings.hasNoHttpPort !== true
-  if (!hasHttpPort && settings.redisPort === undefined) return NO_PORTS
+  if (!hasHttpPort && (settings.redisPort ?? settings.redisClusterPort) === undefined) return NO_PORTS
   const gate = new Authenticator(api, log, {
     trusts: trustedBy(settings),
     timeMs: oncePerMs(timeMs),
@@ -131,18 +133,19 @@ export async function openClientPorts(
     () => http.stop(0),
     () => redis.stop(0)
   )
-  const redisPort =
-    settings.redisPort === undefined
-      ? port
-      : await redis.listen(settings.httpHost, settings.redisPort, (socket, to) => {
-          http.admit(socket, to)
-        })
+  const listenForRedis = async (wanted: number | undefined, mode: RedisMode): Promise<number | undefined> =>
+    wanted === undefined
+      ? undefined
+      : await redis.listen(settings.httpHost, wanted, (socket, to) => http.admit(socket, to), mode)
+  const redisPort = (await listenForRedis(settings.redisPort, 'standalone')) ?? port
+  const clusterPort = await listenForRedis(settings.redisClusterPort, 'cluster')
 
   let isDraining = false
   let idleMs: number | undefined
   return {
     url: port === undefined ? '' : urlOf(settings, port),
     redisUrl: redisPort === undefined ? undefined : urlOf(settings, redisPort).replace('http', 'redis'),
+    clusterPortUrl: clusterPort === undefined ? undefined : urlOf(settings, clusterPort),
     forNode: {
       namedClients: () => redis.namedClients(),
       killClients: (target, position) => redis.killClients(target, position),

@@ -11,7 +11,7 @@ import { VERSION } from '../runtime/version.js'
 
 export const buildNodeOptions = (
   settings: StartSettings,
-  own: Pick<NodeOptions, 'peer' | 'name' | 'http' | 'tuning' | 'invite' | 'origin'>
+  own: Pick<NodeOptions, 'peer' | 'name' | 'http' | 'redisCluster' | 'tuning' | 'invite' | 'origin'>
 ): NodeOptions => ({
   ...own,
   clusterName: own.origin.kind === 'joiner' ? '' : settings.clusterName,

@@ -200,6 +200,13 @@ async function open(
     peer: identity.peer,
     name,
     http: announcedUrl(clients.url, settings, transport.multiaddrs()),
+    redisCluster:
+      clients.clusterPortUrl &&
+      announcedUrl(
+        clients.clusterPortUrl,
+        { ...settings, clientAddress: settings.redisClusterAddress },
+        transport.multiaddrs()
+      ).replace('http', 'redis'),
     tuning,
     invite,
     origin

@@ -81,7 +81,8 @@ async function start(settings: NodeSettings, log: Logger): Promise<RunningNode> 
     )
   } catch (error) {
     const { code, port } = Object(error) as { readonly code?: unknown; readonly port?: unknown }
-    const option = code === 'address_in_use' ? 'listen' : port === settings.redisPort ? 'redisPort' : 'port'
+    const portOption = (['redisPort', 'redisClusterPort'] as const).find((name) => settings[name] === port) ?? 'port'
+    const option = code === 'address_in_use' ? 'listen' : portOption
     const isInUse = code === 'address_in_use' || code === 'EADDRINUSE'
     const advice = isInUse ? `; stop that process, or choose another port with options.${option}` : ''
     throw unchangedError('open_failed', `${withOptionNames(messageOf(error))}${advice}`)

@@ -18,6 +18,7 @@ export interface NodeAddress {
    * system choose.
    */
   readonly redisPort: number | undefined
+  readonly redisClusterPort: number | undefined
   readonly p2pPort: number
   /** The address that the other nodes dial, with a `/p2p/ID` suffix only if the configuration file gives one. */
   readonly multiaddr: Multiaddr
@@ -64,7 +65,7 @@ function placeNode(
   const bindIp = effectiveBindIp(keys)
   const base = baseP2pPort(keys)
   const count = (port: number): number => (port === 0 ? 0 : port + offset)
-  const redisBase = keys['network.redis_port']?.value
+  const countIfSet = (port: number | undefined): number | undefined => (port === undefined ? undefined : count(port))
   const p2pPort = entry?.port ?? count(base)
   const move = (address: TcpAddress): TcpAddress => ({
     ...address,
@@ -79,7 +80,8 @@ function placeNode(
     host: entry?.host ?? dialableIp(bindIp),
     bindIp,
     httpPort: count(httpPortOf(keys)),
-    redisPort: redisBase === undefined ? undefined : count(redisBase),
+    redisPort: countIfSet(keys['network.redis_port']?.value),
+    redisClusterPort: countIfSet(keys['network.redis_cluster_port']?.value),
     p2pPort,
     multiaddr,
     listen: listenParts.map(withValidPort),

@@ -31,6 +31,8 @@ export interface NodeSettings extends CommonSettings {
    * system choose.
    */
   readonly redisPort: number | undefined
+  /** Likewise, a port for Redis Cluster clients. */
+  readonly redisClusterPort: number | undefined
   /** The host at which other nodes reach this node's HTTP port: never a wildcard. */
   readonly advertisedHost: string
   readonly listen: readonly Multiaddr[]
@@ -56,18 +58,20 @@ export interface NodeSettings extends CommonSettings {
 export interface NodeOverrides {
   readonly httpPort?: number | undefined
   readonly redisPort?: number | undefined
+  readonly redisClusterPort?: number | undefined
   readonly listen?: readonly Multiaddr[] | undefined
   readonly announce?: readonly Multiaddr[] | undefined
 }
 
 const NO_FILE: Located = { kind: 'scalar', at: originOf('the environment and flags'), value: null }
 
-/** Checks a node's own `--port`, `--redis-port`, `--listen` and `--announce`. */
+/** Checks a node's own ports, `--listen` and `--announce`. */
 export function readNodeOverrides(flags: readonly KeyOverride[], report: Report): NodeOverrides {
   const keys = readKeys(NO_FILE, flags, report)
   return {
     httpPort: keys['network.port']?.value,
     redisPort: keys['network.redis_port']?.value,
+    redisClusterPort: keys['network.redis_cluster_port']?.value,
     listen: keys['network.listen']?.value.map(({ value }) => formatTcpAddress(value)),
     announce: keys['network.announce']?.value.map(({ value }) => formatTcpAddress(value))
   }
@@ -86,6 +90,7 @@ export function nodeSettings(config: ClusterConfig, name: NodeName, overrides: N
     httpHost: node.bindIp,
     httpPort: overrides.httpPort ?? node.httpPort,
     redisPort: overrides.redisPort ?? node.redisPort,
+    redisClusterPort: overrides.redisClusterPort ?? node.redisClusterPort,
     advertisedHost: node.host,
     listen: overrides.listen ?? node.listen,
     announce: overrides.announce ?? (node.announce.length > 0 ? node.announce : hosted),
@@ -111,6 +116,7 @@ export function standaloneSettings(
     httpHost: bindIp,
     httpPort: httpPortOf(keys),
     redisPort: keys['network.redis_port']?.value,
+    redisClusterPort: keys['network.redis_cluster_port']?.value,
     advertisedHost: dialableIp(bindIp),
     listen: baseListen(keys).map(formatTcpAddress),
     announce: keys['network.announce']?.value.map(({ value }) => formatTcpAddress(value)) ?? [],
@@ -127,7 +133,9 @@ export function standaloneSettings(
  * Reports an error if two of the node's HTTP, Redis and libp2p ports are the same, or if an address in `listen` is
  * listed twice.
  */
-export function checkOwnPorts({ httpPort, redisPort, listen }: NodeSettings, report: Report): void {
+export function checkOwnPorts({ httpPort, redisPort, redisClusterPort, listen }: NodeSettings, report: Report): void {
+  if (redisClusterPort !== undefined && redisClusterPort !== 0 && [httpPort, redisPort].includes(redisClusterPort))
+    report(originOf(`Redis Cluster port ${redisClusterPort}`), 'serves other clients already; choose a port of its own')
   if (redisPort === httpPort && redisPort !== 0) {
     report(
       originOf(`Redis port ${redisPort}`),
@@ -138,10 +146,9 @@ export function checkOwnPorts({ httpPort, redisPort, listen }: NodeSettings, rep
   for (const text of listen) {
     const parsed = parseTcpAddress(text)
     if (!parsed.ok || parsed.address.port === 0) continue
-    if (parsed.address.port === httpPort)
-      report(originOf(text), `this node's HTTP port is ${httpPort} too; change one of the two ports`)
-    if (parsed.address.port === redisPort)
-      report(originOf(text), `this node's Redis port is ${redisPort} too; change one of the two ports`)
+    for (const [kind, port] of Object.entries({ HTTP: httpPort, Redis: redisPort, 'Redis Cluster': redisClusterPort }))
+      if (parsed.address.port === port)
+        report(originOf(text), `this node's ${kind} port is ${port} too; change one of the two ports`)
     if (seen.has(text)) report(originOf(text), 'this node would listen at this address twice; list it only once')
     seen.add(text)
   }

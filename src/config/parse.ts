@@ -52,6 +52,8 @@ export interface CommonSettings {
   readonly redisDatabase: number
   /** The address at which clients reach the node. Undefined if they use the address at which it listens. */
   readonly clientAddress: { readonly host: string; readonly port: number } | undefined
+  /** Like `clientAddress`, for the port of Redis Cluster clients. */
+  readonly redisClusterAddress: CommonSettings['clientAddress']
   /** How long a Redis command waits for a master or for capacity, in ms. */
   readonly redisTimeoutMs: number
   /** Whether clients on the node's own machine need a token too. */
@@ -154,6 +156,7 @@ export function commonSettings(keys: ConfigKeys): CommonSettings {
     origins: keys['network.origins']?.value.map(({ value }) => value) ?? [],
     redisDatabase: keys['network.redis_database']?.value ?? SETTINGS['network.redis_database'].default,
     clientAddress: keys['network.client_address']?.value,
+    redisClusterAddress: keys['network.redis_cluster_address']?.value,
     redisTimeoutMs: keys['network.redis_timeout']?.value ?? SETTINGS['network.redis_timeout'].default,
     requiresToken: keys['network.require_token']?.value === true,
     hasAccessLog: keys['network.access_log']?.value === true,

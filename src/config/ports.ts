@@ -5,6 +5,11 @@ import { isLoopback } from './multiaddr.js'
 import type { Origin, Report } from './config-error.js'
 
 const PORT_MAX = 65535
+/** The optional ports for Redis clients. */
+const REDIS_PORTS = [
+  { key: 'network.redis_port', field: 'redisPort', kind: 'Redis' },
+  { key: 'network.redis_cluster_port', field: 'redisClusterPort', kind: 'Redis Cluster' }
+] as const
 
 /**
  * Looks at the ports of all nodes together, and reports ports that are beyond the valid range, used twice, or
@@ -44,7 +49,7 @@ function checkRange(nodes: readonly PlacedNode[], keys: ConfigKeys, report: Repo
       )
   }
   check('network.port', 'HTTP', keys['network.port']?.at ?? keys.at.network)
-  check('network.redis_port', 'Redis', redisOrigin(keys))
+  for (const { key, kind } of REDIS_PORTS) check(key, kind, keys[key]?.at ?? keys.at.network)
   check('network.p2p_port', 'libp2p', p2pOrigin(keys))
 }
 
@@ -52,17 +57,18 @@ function checkRange(nodes: readonly PlacedNode[], keys: ConfigKeys, report: Repo
 interface PortUse {
   readonly port: number
   readonly use: string
-  readonly key: 'network.port' | 'network.p2p_port' | 'network.redis_port'
+  readonly key: 'network.port' | 'network.p2p_port' | (typeof REDIS_PORTS)[number]['key']
 }
 
-function portUses({ name, httpPort, p2pPort, listenParts, redisPort }: PlacedNode): readonly PortUse[] {
+function portUses(node: PlacedNode): readonly PortUse[] {
+  const { name, httpPort, p2pPort, listenParts } = node
   const p2pPorts = new Set([p2pPort, ...listenParts.map(({ port }) => port ?? 0)])
   return [
     { port: httpPort, use: `the HTTP port of "${name}"`, key: 'network.port' },
     ...[...p2pPorts].map((port): PortUse => ({ port, use: `the libp2p port of "${name}"`, key: 'network.p2p_port' })),
-    ...(redisPort === undefined
-      ? []
-      : [{ port: redisPort, use: `the Redis port of "${name}"`, key: 'network.redis_port' } as const])
+    ...REDIS_PORTS.flatMap(({ key, field, kind }) =>
+      node[field] === undefined ? [] : { port: node[field], use: `the ${kind} port of "${name}"`, key }
+    )
   ]
 }
 
@@ -81,12 +87,11 @@ function checkCollisions(nodes: readonly PlacedNode[], keys: ConfigKeys, report:
         continue
       }
       const both = [other.key, user.key]
-      const [at, apart] = both.includes('network.redis_port')
-        ? [
-            redisOrigin(keys),
-            `network.redis_port and ${both.includes('network.port') ? 'network.port' : 'network.p2p_port'}`
-          ]
-        : [p2pOrigin(keys), 'network.port and network.p2p_port']
+      const redis = REDIS_PORTS.findLast(({ key }) => both.includes(key))?.key
+      const [at, apart] =
+        redis === undefined
+          ? [p2pOrigin(keys), 'network.port and network.p2p_port']
+          : [keys[redis]?.at ?? keys.at.network, `${redis} and ${both.find((key) => key !== redis)}`]
       report(
         at,
         `port ${user.port} would be both ${other.use} and ${user.use}; keep ${apart} at least ${nodes.length} apart`
@@ -107,8 +112,6 @@ function checkReach(nodes: readonly PlacedNode[], keys: ConfigKeys, report: Repo
     `the other nodes dial "${hidden.name}" at ${hidden.host}, but it listens at ${effectiveBindIp(keys)}, which only its own machine can reach; use bind_ip: 0.0.0.0`
   )
 }
-
-const redisOrigin = (keys: ConfigKeys): Origin => keys['network.redis_port']?.at ?? keys.at.network
 
 /** Where in the configuration the libp2p ports are set, for use as the location of an error. */
 function p2pOrigin(keys: ConfigKeys): Origin {

@@ -131,6 +131,8 @@ export interface OpenOptions {
    * The `HOST:PORT` at which clients reach this node's HTTP port, if not where it listens, as behind a port mapping.
    */
   readonly clientAddress?: string | undefined
+  /** Like `clientAddress`, for `redisClusterPort`. */
+  readonly redisClusterAddress?: string | undefined
   /** The rack or data centre of this node. The replicas of each partition are spread over the zones. Default: none. */
   readonly zone?: string | undefined
   /** Keeps the masters in this zone, as far as it has replicas. The zone that most members name wins. Default: none. */
@@ -172,6 +174,8 @@ export interface OpenOptions {
   readonly port?: number | undefined
   /** A port for Redis clients only. 0 picks a free one; see `db.redisUrl`. Default: none. */
   readonly redisPort?: number | undefined
+  /** A port for Redis Cluster clients, which send each key to its master. Default: none. */
+  readonly redisClusterPort?: number | undefined
   /** The database in which a Redis connection begins. Default 0. */
   readonly redisDatabase?: number | undefined
   /** How long a Redis command waits for a master, in ms, up to 60,000. Default 30,000. */

@@ -28,7 +28,7 @@ import type {
 } from './redis-api.js'
 import type { CallOptions } from './requester.js'
 import type { ScrubResponse } from './scrub.js'
-import type { Failed, StoreApi } from './store-api.js'
+import type { Failed, StoreApi, StoreOptions } from './store-api.js'
 
 /**
  * After leaving its cluster, a node keeps serving requests for at least this many ms, so that the client that requested
@@ -210,6 +210,8 @@ export interface MemberReport {
   readonly incarnation: number
   readonly multiaddrs: readonly string[]
   readonly http: string
+  /** `redis://HOST:PORT` of its port for Redis Cluster clients. Absent if it has none. */
+  readonly redisCluster?: string
   readonly self: boolean
   /**
    * Whether the node that makes this report is connected to the member. Undefined in clusters of more than 200 members,
@@ -667,7 +669,7 @@ export const CALLS = {
    */
   changeAdmission: change<[change: AdmissionChange, options: CallOptions]>({ permission: 'admin' }),
   /** Counts the keys of each database of which the client may read all keys, like `StoreApi.count`. */
-  keyspace: call<[options: CallOptions], KeyspaceResponse>({
+  keyspace: call<[options: CallOptions & Pick<StoreOptions, 'buckets'>], KeyspaceResponse>({
     permission: 'none',
     rejection: failed,
     redact: (found, _isReadable, isDatabaseReadable) =>

@@ -91,6 +91,8 @@ export interface NodeOptions {
   readonly hasNoReplicas?: boolean
   /** The address of this node's HTTP server, as announced to other nodes: `http://HOST:PORT`. */
   readonly http: string
+  /** Likewise its port for Redis Cluster clients, if it has one: `redis://HOST:PORT`. */
+  readonly redisCluster?: string | undefined
   readonly version: string
   /**
    * The highest cluster version (level of protocol features) that this node announces that it supports. Default:

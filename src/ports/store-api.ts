@@ -53,6 +53,11 @@ export interface StoreOptions extends CallOptions {
    * `untimely` if it may have waited there while this node was paused. Default: 0.
    */
   readonly connectionAgeMs?: number | undefined
+  /**
+   * Only for `count`, `NodeApi.keyspace`, and `scan` in the order `any`: covers only these buckets. The ranges are
+   * disjoint and ascending. Default: all buckets.
+   */
+  readonly buckets?: readonly BucketRange[] | undefined
   /** Only for `run` of an API that sets `requester` itself (`guardedApi`): what it adds about the client's connection. */
   readonly connection?: Pick<Requester, 'hasLeft' | 'getsKeepAlives'>
 }

@@ -27,6 +27,8 @@ const SAMPLES: Readonly<Record<SettingKey, unknown>> = {
   'network.port': 7000,
   'network.p2p_port': 7000,
   'network.redis_port': 6379,
+  'network.redis_cluster_port': 7379,
+  'network.redis_cluster_address': 'db1.example.org:17379',
   'network.redis_database': 1,
   'network.redis_timeout': '7s',
   'network.require_token': true,

@@ -54,13 +54,15 @@ export async function* diagnosePorts({
   httpHost,
   httpPort,
   redisPort,
+  redisClusterPort,
   listen
 }: StartSettings): AsyncIterable<Diagnosis> {
   const wanted = [
-    { purpose: 'clients', flag: '--port', host: httpHost, port: httpPort },
-    ...(redisPort === undefined
-      ? []
-      : [{ purpose: 'Redis clients', flag: '--redis-port', host: httpHost, port: redisPort }]),
+    ...[
+      { purpose: 'clients', flag: '--port', port: httpPort },
+      { purpose: 'Redis clients', flag: '--redis-port', port: redisPort },
+      { purpose: 'Redis Cluster clients', flag: '--redis-cluster-port', port: redisClusterPort }
+    ].flatMap(({ port, ...use }) => (port === undefined ? [] : { ...use, host: httpHost, port })),
     ...listen.map((multiaddr) => ({ purpose: 'other nodes', flag: '--listen', ...parseEndpoint(multiaddr) }))
   ]
   const ifNode = `If that is the node to examine, run "gokeydb doctor ${endpointText({ host: dialableIp(httpHost), port: httpPort })}".`

@@ -74,7 +74,10 @@ function resolveFile(given: Options, file: string, readFile: ReadFile, container
       options.leave.source,
       'applies to a single node, but "local" stops all of them together: no node would be left to take over their data'
     )
-  const clash = sharedPort('HTTP', all, 'httpPort') ?? sharedPort('Redis', all, 'redisPort')
+  const clash =
+    sharedPort('HTTP', all, 'httpPort') ??
+    sharedPort('Redis', all, 'redisPort') ??
+    sharedPort('Redis Cluster', all, 'redisClusterPort')
   if (clash !== undefined)
     return failureAt(
       file,
@@ -116,7 +119,7 @@ function resolveFile(given: Options, file: string, readFile: ReadFile, container
 function sharedPort(
   kind: string,
   nodes: readonly StartSettings[],
-  field: 'httpPort' | 'redisPort'
+  field: 'httpPort' | 'redisPort' | 'redisClusterPort'
 ): string | undefined {
   const ports = nodes.map((node) => node[field])
   const shared = ports.find((port, index) => port !== undefined && port !== 0 && ports.indexOf(port) < index)

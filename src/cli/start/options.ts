@@ -68,6 +68,11 @@ export const START_FLAGS = {
     key: 'network.redis_port',
     help: 'a port for Redis clients only; they can always use the HTTP port (none)'
   },
+  'redis-cluster-port': {
+    value: 'PORT',
+    key: 'network.redis_cluster_port',
+    help: 'a port for Redis Cluster clients, which send each key to its master (none)'
+  },
   'redis-database': {
     value: 'DB',
     key: 'network.redis_database',
@@ -117,6 +122,11 @@ export const START_FLAGS = {
     value: 'HOST:PORT',
     key: 'network.client_address',
     help: 'the address told to clients, if not where the HTTP port listens'
+  },
+  'redis-cluster-address': {
+    value: 'HOST:PORT',
+    key: 'network.redis_cluster_address',
+    help: 'the address told to Redis Cluster clients, if not where their port listens'
   },
   zone: {
     value: 'NAME',

@@ -66,6 +66,7 @@ const NAMES_SHOWN_MAX = 20
 export const SINGLE_NODE_KEYS: readonly string[] = [
   'network.port',
   'network.redis_port',
+  'network.redis_cluster_port',
   'network.listen',
   'network.announce'
 ]

@@ -68,6 +68,7 @@ export function isPlausible(record: MemberRecord): boolean {
     isPeerId(record.peer) &&
     isNodeName(record.name) &&
     record.http.length <= HTTP_SIZE_BYTES_MAX &&
+    (record.redisCluster ?? '').length <= HTTP_SIZE_BYTES_MAX &&
     record.multiaddrs.length <= MULTIADDR_COUNT_MAX &&
     record.multiaddrs.every(isAnnounceable)
   )

@@ -17,6 +17,7 @@ export interface MembershipSelf {
   /** This node's libp2p addresses. Only the first 16 that fit the wire format are announced. */
   readonly multiaddrs: readonly Multiaddr[]
   readonly http: string
+  readonly redisCluster?: string | undefined
 }
 
 /**
@@ -47,7 +48,8 @@ export class OwnMemberRecord {
         incarnation: toIncarnation(0),
         health: 'alive',
         multiaddrs: announceable(self.multiaddrs),
-        http: self.http
+        http: self.http,
+        ...(self.redisCluster !== undefined && { redisCluster: self.redisCluster })
       },
       signatures
     )

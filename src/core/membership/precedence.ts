@@ -78,6 +78,7 @@ export function isSameContent(a: MemberRecord, b: MemberRecord): boolean {
   return (
     a.name === b.name &&
     a.http === b.http &&
+    a.redisCluster === b.redisCluster &&
     a.multiaddrs.length === b.multiaddrs.length &&
     a.multiaddrs.every((multiaddr, position) => multiaddr === b.multiaddrs[position])
   )

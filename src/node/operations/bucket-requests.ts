@@ -87,6 +87,15 @@ export function bucketsOf(database: number | 'all', prefix?: Uint8Array): Bucket
   return bucket === undefined ? ALL_BUCKETS : { first: bucket, last: bucket }
 }
 
+/** The parts of `range` that a call covers (`StoreOptions.buckets`). */
+export const coveredParts = (range: BucketRange, { buckets = [range] }: StoreOptions): BucketRange[] =>
+  buckets
+    .filter(({ first, last }) => first <= range.last && last >= range.first)
+    .map(({ first, last }) => ({
+      first: toBucket(Math.max(first, range.first)),
+      last: toBucket(Math.min(last, range.last))
+    }))
+
 /**
  * Splits a bucket range by the partitions in this node's map. If the map is outdated, a partition's response covers
  * only the start of its subrange (`restOf`).

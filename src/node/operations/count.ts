@@ -1,7 +1,16 @@
 import type { CountQuery, CountResult, DatabaseSummary } from '../../../protocols/kv/index.js'
 import { validateDatabase } from '../../ports/index.js'
 import type { CountResponse, Failed, KeyspaceResponse, StoreOptions } from '../../ports/index.js'
-import { bucketsOf, Deadline, failure, inParallel, checkMapKnown, splitByPartition, restOf } from './bucket-requests.js'
+import {
+  bucketsOf,
+  coveredParts,
+  Deadline,
+  failure,
+  inParallel,
+  checkMapKnown,
+  splitByPartition,
+  restOf
+} from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
 
 /**
@@ -63,7 +72,7 @@ function queryPartitions(
   const deadline = new Deadline(node, options)
   const all = bucketsOf(query.database)
   node.listings.run<Failed | undefined>(deadline, { buckets: all, keyCount: 0 }, callback, (ended) => {
-    const subranges = splitByPartition(node, all)
+    const subranges = coveredParts(all, options).flatMap((part) => splitByPartition(node, part))
     inParallel(
       subranges,
       QUERY_COUNT_MAX,

@@ -3,7 +3,7 @@ import type { KvErrorDetail } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { validateDatabase, readableKey, SCAN_LIMIT_MAX } from '../../ports/index.js'
 import type { ScanResponse, ScanRequest, StoreOptions } from '../../ports/index.js'
-import { validateBound, bucketsOf, Deadline, failure, checkMapKnown } from './bucket-requests.js'
+import { validateBound, bucketsOf, coveredParts, Deadline, failure, checkMapKnown } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
 import { isEmptySpan, sharedPrefixOf, spanOf } from './scans/key-spans.js'
 import { parseNumericCursor } from './scans/scan-cursor-table.js'
@@ -39,22 +39,26 @@ export class ScanExecutor {
       hasNumericCursor
         ? scanCursors.createCursor(subject, next, options.requester?.client)
         : encodeCursor(clusterId, subject, next)
-    const continueAt = (place: ScanPosition): void => {
-      this.page({ ...first, place }, deadline, (page) => {
+    const continueAt = (wanted: ScanPosition): void => {
+      const [part, nextPart] = coveredParts(buckets, options).filter(({ last }) => last >= wanted.bucket)
+      if (part === undefined) return callback({ kind: 'page', keys: [], cursor: undefined })
+      const place = wanted.bucket < part.first ? { bucket: part.first, after: undefined } : wanted
+      this.page({ ...first, buckets: part, place }, deadline, (page) => {
         if (page.kind === 'failed') return callback(page)
+        const next = page.next ?? (nextPart && { bucket: nextPart.first, after: undefined })
         // A page ends before a lost value. The next page fails with an error that says how to resume after that value.
         const lostAt = request.withValues ? page.keys.findIndex(({ value, type }) => (value ?? type) === undefined) : -1
         if (lostAt < 0)
           return callback({
             kind: 'page',
             keys: page.keys,
-            cursor: page.next && cursorOf(page.next),
-            ...(hasNumericCursor && { bounds: [place, page.next] })
+            cursor: next && cursorOf(next),
+            ...(hasNumericCursor && { bounds: [place, next] })
           })
         const { key } = page.keys[Math.max(0, lostAt - 1)]!
-        const next = cursorOf({ bucket: bucketOf(key, request.database), after: key })
-        if (lostAt > 0) callback({ kind: 'page', keys: page.keys.slice(0, lostAt), cursor: next })
-        else callback(failure({ code: 'value_lost', key: readableKey(key), cursor: next }))
+        const behind = cursorOf({ bucket: bucketOf(key, request.database), after: key })
+        if (lostAt > 0) callback({ kind: 'page', keys: page.keys.slice(0, lostAt), cursor: behind })
+        else callback(failure({ code: 'value_lost', key: readableKey(key), cursor: behind }))
       })
     }
     if (cursor === undefined || (hasNumericCursor && cursor === '0')) {

@@ -120,13 +120,14 @@ export class PeerManager implements PeerHealth {
     const { nowMs } = node.turn
     this.#node = node
     this.#options = options
-    const { peer, name, http, tuning } = options
-    const self = { peer, name, generation: boot.generation, multiaddrs: addressesToTell(transport.multiaddrs()), http }
+    const { peer, name, http, redisCluster, tuning } = options
+    const multiaddrs = addressesToTell(transport.multiaddrs())
+    const self = { peer, name, generation: boot.generation, multiaddrs, http, redisCluster }
     const membershipOptions = buildMembershipOptions(tuning, options.hasNoReplicas)
     this.membership = new Membership(self, membershipOptions, random, nowMs, signatures)
     const remembered = [...boot.knownPeers].map(([peer, known]): MemberRecord => {
-      const { name, generation, incarnation, multiaddrs, http, signature } = known
-      return { peer, name, generation, incarnation, health: known.left ? 'left' : 'alive', multiaddrs, http, signature }
+      const { left, heardBatch: _, mark: _mark, rolledBack: _rolledBack, ...announced } = known
+      return { peer, ...announced, health: left ? 'left' : 'alive' }
     })
     this.membership.remember(remembered, nowMs)
     for (const { peer, multiaddrs } of remembered)

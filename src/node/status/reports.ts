@@ -114,6 +114,7 @@ export function memberReports(view: NodeView): MemberReport[] {
       incarnation: record.incarnation,
       multiaddrs: record.multiaddrs,
       http: record.http,
+      ...(record.redisCluster !== undefined && { redisCluster: record.redisCluster }),
       self: record.peer === options.peer,
       reached:
         record.peer === options.peer ||

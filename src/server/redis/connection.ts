@@ -8,6 +8,7 @@ import { TOO_MANY_CLIENTS } from './errors.js'
 import { BURST_COUNT_MAX } from './execution/get-burst.js'
 import { SET_BURST_COUNT_MAX } from './execution/set-burst.js'
 import { SubscriberOutbox } from './pubsub/outbox.js'
+import type { RedisMode } from './options.js'
 import { ReadAheadBuffer } from './read-ahead.js'
 import { ReplyQueue } from './reply-queue.js'
 import type { ReplyListener } from './reply-queue.js'
@@ -124,7 +125,7 @@ export class Connection implements ReplyListener {
    * @param unread the input that was read before the protocol was known
    * @param onGone is called once the socket is closed and all its commands have ended
    */
-  constructor(socket: Socket, server: ServerState, unread: Buffer, onGone: () => void) {
+  constructor(socket: Socket, server: ServerState, unread: Buffer, mode: RedisMode, onGone: () => void) {
     this.#onGone = onGone
     this.#socket = socket
     this.#server = server
@@ -136,7 +137,8 @@ export class Connection implements ReplyListener {
       caller,
       permit,
       new SubscriberOutbox(socket, server.outboxes),
-      server
+      server,
+      mode
     )
     this.#replies = new ReplyQueue(server, this.#session, this)
     this.#dispatcher = new CommandDispatcher(server, this.#session, this.#replies)

@@ -14,7 +14,7 @@ import { unknownCommand } from './commands/missing.js'
 import { authorizeAction, authorizeKeys } from './commands/permissions.js'
 import { validateSubscriberCommand } from './commands/pubsub.js'
 import { callsUnknownScript } from './commands/scripts.js'
-import { COMMANDS } from './commands/table.js'
+import { COMMANDS, COMMANDS_OF_CLUSTER_PORT } from './commands/table.js'
 import { attempt, CLIENT_LEFT, CommandError, errorOf, failureReply, notAtomic, wrongArity } from './errors.js'
 import { actionBytes, plainAction, findCrossTagKey, wordsOf } from './execution/action.js'
 import type { Action } from './execution/action.js'
@@ -175,7 +175,10 @@ export class CommandDispatcher implements Context, JobHost {
    */
   takeGets(keys: readonly Buffer[], parent: PendingCommand): void {
     const { session } = this
-    if ((session.checkAdmission() ?? authorizeKeys(session.principal, 'read', session.database, keys)) !== undefined) {
+    if (
+      (session.checkAdmission() ?? authorizeKeys(session.principal, 'read', session.database, keys)) !== undefined ||
+      session.cluster?.servesAll(keys, false, session.inputMs) === false
+    ) {
       for (const [at, pending] of this.#replies.divide(parent, keys.length).entries())
         this.take([GET_WORD, keys[at]!], pending)
       return
@@ -196,6 +199,7 @@ export class CommandDispatcher implements Context, JobHost {
     for (const pending of commands) pending.name = 'set'
     if (
       (session.checkAdmission() ?? authorizeKeys(session.principal, 'write', 0, keys)) === undefined &&
+      session.cluster?.servesAll(keys, true, session.inputMs) !== false &&
       this.#lanes.beginSets(keys, values, commands)
     )
       return
@@ -252,7 +256,7 @@ export class CommandDispatcher implements Context, JobHost {
   take(words: Args, pending: PendingCommand): void {
     const { session } = this
     const { queued } = session
-    const command = COMMANDS.get(word(words[0]))
+    const command = (session.cluster === undefined ? COMMANDS : COMMANDS_OF_CLUSTER_PORT).get(word(words[0]))
     pending.name = command?.name ?? ''
     pending.isAuthCommand = isAuthCommand(pending.name, words)
     if (queued !== undefined && this.#replies.length > 1) queued.isPipelined = true
@@ -343,12 +347,14 @@ export class CommandDispatcher implements Context, JobHost {
   }
 
   /**
-   * Checks an action's keys and the client's permissions before the action runs. Returns the error text, or undefined
-   * if the action may run.
+   * Checks an action's keys and the client's permissions before the action runs. Returns the error text, which may be a
+   * redirection, or undefined if the action may run.
    */
   #validateAction(action: Action): string | undefined {
-    const denial = authorizeAction(this.session.principal, action, this.session.database)
-    return validateKeys(action) ?? (denial && failureReply(denial).text)
+    const { principal, database, cluster, isInTransaction, inputMs } = this.session
+    const denial = authorizeAction(principal, action, database)
+    const error = validateKeys(action) ?? (denial && failureReply(denial).text)
+    return error ?? cluster?.redirect(action.keys, action.isWrite, isInTransaction, inputMs)
   }
 
   #run(command: Command, args: Args, pending: PendingCommand): void {

@@ -17,6 +17,8 @@ export interface RedisNode extends Pick<
   | 'pubsub'
   | 'readiness'
   | 'members'
+  | 'map'
+  | 'partitions'
   | 'surveyMembers'
   | 'namedClients'
   | 'kill'
@@ -31,6 +33,9 @@ export interface RedisNode extends Pick<
   /** The statistics of the disk and the transport, for `INFO`. */
   adapterStats?(): AdapterStats
 }
+
+/** How a port presents itself: as a single Redis, or as a node of a Redis Cluster. */
+export type RedisMode = 'standalone' | 'cluster'
 
 /** The limits, timeouts and other options of the Redis front end. `redisOptionsDefault` has the defaults. */
 export interface RedisOptions {

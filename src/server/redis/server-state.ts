@@ -3,6 +3,7 @@ import type { Authenticator } from '../access/index.js'
 import type { Logger } from '../../base/index.js'
 import { RESOURCES } from '../../ports/index.js'
 import type { ResourceBudget } from '../../ports/index.js'
+import { SlotMapCache } from './cluster/slot-map.js'
 import type { OverdraftQueue } from './command-overdraft.js'
 import { WriteBudget } from './execution/write-window.js'
 import { LimitErrorCounter } from './limit-error-counter.js'
@@ -68,6 +69,7 @@ export class ServerState {
   readonly monitors = new MonitorFeed()
   readonly limitErrors = new LimitErrorCounter()
   readonly readinessCache: ReadinessCache
+  readonly slots: SlotMapCache
   readonly announcer: SwitchAnnouncer = new SwitchAnnouncer(this)
   readonly statistics = new RedisStatistics()
   /** Identifies this run of the server in `INFO`. */
@@ -101,6 +103,7 @@ export class ServerState {
     this.node = node
     this.options = options
     this.readinessCache = new ReadinessCache(node)
+    this.slots = new SlotMapCache(node)
     this.scripts = new ScriptCache(SCRIPTS_SHARE * options.commandsBytesMax, () => node.loadedScripts())
     this.writes = new WriteBudget(options.timeoutMs)
     this.overdraft = { bytesMax: options.commandOverdraftBytes, requests: new Set() }

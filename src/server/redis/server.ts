@@ -10,7 +10,7 @@ import { closeMatching } from './commands/kill.js'
 import { clientOf } from './commands/client-list.js'
 import { Connection, STALLED_CHECK_COUNT, WAIT_CHECK_MS } from './connection.js'
 import { beginsCommand, beginsRedis } from './first-bytes.js'
-import type { RedisNode, RedisOptions } from './options.js'
+import type { RedisMode, RedisNode, RedisOptions } from './options.js'
 import { MOVE_CHECK_MS, ClientRedirector } from './sentinel/client-redirector.js'
 import { ServerState } from './server-state.js'
 
@@ -32,7 +32,7 @@ const NOTHING = Buffer.alloc(0)
 
 /**
  * A node's front end for Redis clients (`docs/reference/redis.md`). It gets its connections from the HTTP port, and
- * from a port of its own if it has one.
+ * from its own ports if it has any.
  */
 export class RedisServer implements OtherProtocol {
   readonly #state: ServerState
@@ -46,7 +46,7 @@ export class RedisServer implements OtherProtocol {
   readonly #redirector: ClientRedirector
   /** The number of rejected connections that are still open, so that their clients can read the error. */
   #rejectedCount = 0
-  #listener: Server | undefined
+  readonly #listeners: Server[] = []
   #checkTimer: NodeJS.Timeout | undefined
   #moveTimer: NodeJS.Timeout | undefined
   #waitTimer: NodeJS.Timeout | undefined
@@ -96,13 +96,13 @@ export class RedisServer implements OtherProtocol {
     return beginsRedis(bytes)
   }
 
-  open(socket: Socket, unread: Buffer): void {
+  open(socket: Socket, unread: Buffer, mode: RedisMode = 'standalone'): void {
     const { options } = this.#state
     socket.on('error', () => {}) // 'close' follows
     if (this.#stopped !== undefined) return void socket.destroy()
     if (unread.length > 0 && !beginsCommand(unread))
       return this.#reject(socket, 'ERR Protocol error: this is neither HTTP nor the Redis protocol')
-    const connection: Connection = new Connection(socket, this.#state, unread, () => {
+    const connection: Connection = new Connection(socket, this.#state, unread, mode, () => {
       this.#forget(connection)
     })
     this.#connections.add(connection)
@@ -136,12 +136,17 @@ export class RedisServer implements OtherProtocol {
     port: number,
     admit = (socket: Socket, to: Destination): void => {
       to.open(socket, NOTHING)
-    }
+    },
+    mode: RedisMode = 'standalone'
   ): Promise<number> {
-    this.#listener = createServer({ allowHalfOpen: true }, (socket) => {
-      admit(socket, this)
-    })
-    return (await listen(this.#listener, 'Redis clients', { host, port }, this.#log)).port
+    const destination: Destination = {
+      open: (socket, unread) => this.open(socket, unread, mode),
+      plainRejection: () => this.plainRejection()
+    }
+    const listener = createServer({ allowHalfOpen: true }, (socket) => admit(socket, destination))
+    this.#listeners.push(listener)
+    const clients = mode === 'cluster' ? 'Redis Cluster clients' : 'Redis clients'
+    return (await listen(listener, clients, { host, port }, this.#log)).port
   }
 
   /**
@@ -160,7 +165,7 @@ export class RedisServer implements OtherProtocol {
    */
   stop(graceMs: number): Promise<void> {
     this.#stopped ??= new Promise((resolve) => {
-      this.#listener?.close()
+      for (const listener of this.#listeners) listener.close()
       clearInterval(this.#moveTimer)
       if (this.#connections.size === 0) return resolve()
       const pipelineTimer = setTimeout(() => {

@@ -4,10 +4,12 @@ import type { KvErrorDetail } from '../../base/index.js'
 import type { Protocol } from '../../core/redis/index.js'
 import type { Publication } from '../../ports/index.js'
 import type { StepCheck } from '../../../protocols/kv/index.js'
+import { ClusterSession } from './cluster/cluster-session.js'
+import type { SlotMapCache } from './cluster/slot-map.js'
 import type { Action } from './execution/action.js'
 import { RetryingStore } from './execution/retrying-store.js'
 import { ClientDisconnectTracker } from './execution/client-disconnect-tracker.js'
-import type { RedisNode, RedisOptions } from './options.js'
+import type { RedisMode, RedisNode, RedisOptions } from './options.js'
 import type { SubscriberOutbox } from './pubsub/outbox.js'
 import { SubscriptionManager } from './pubsub/subscriptions.js'
 import type { Reply } from './resp/outgoing.js'
@@ -67,6 +69,7 @@ interface SessionHost {
   readonly node: RedisNode
   readonly options: RedisOptions
   readonly gate: Authenticator
+  readonly slots: SlotMapCache
 }
 
 /** The state of one Redis connection that persists between commands. */
@@ -83,6 +86,9 @@ export class Session {
   readonly permit: ConnectionPermit
   readonly subscriptions: SubscriptionManager
   readonly presence = new ClientDisconnectTracker()
+  readonly mode: RedisMode
+  /** Set only on the cluster port. */
+  readonly cluster: ClusterSession | undefined
   readonly #server: SessionHost
   /**
    * The store API through which new commands are executed, bound to the client's current permissions. It is replaced
@@ -120,8 +126,11 @@ export class Session {
     caller: Caller,
     permit: ConnectionPermit,
     outbox: SubscriberOutbox,
-    server: SessionHost
+    server: SessionHost,
+    mode: RedisMode
   ) {
+    this.mode = mode
+    this.cluster = mode === 'cluster' ? new ClusterSession(server.slots) : undefined
     this.subscriptions = new SubscriptionManager(this, outbox, server.node.pubsub, server.gate)
     this.permit = permit
     this.caller = caller
@@ -129,7 +138,11 @@ export class Session {
     this.store = new RetryingStore(server.node, server.options.timeoutMs, permit.requester, this.presence)
     this.id = id
     this.address = address
-    this.database = server.options.database
+    this.database = this.#firstDatabase
+  }
+
+  get #firstDatabase(): number {
+    return this.mode === 'cluster' ? 0 : this.#server.options.database
   }
 
   /**
@@ -224,7 +237,8 @@ export class Session {
     this.principal = ANONYMOUS
     this.#rejection = undefined
     this.protocol = 2
-    this.database = this.#server.options.database
+    this.database = this.#firstDatabase
+    if (this.cluster !== undefined) this.cluster.readsAnywhere = false
     this.name = ''
   }
 }

@@ -25,9 +25,10 @@ import type { Words } from './resp-client.js'
 export interface RedisFixture {
   readonly node: InterceptingNode
   readonly redis: RedisServer
-  /** `port` serves both Redis and HTTP clients. `ownPort` serves only Redis clients. */
+  /** `port` serves both Redis and HTTP clients. `ownPort` serves only Redis clients, and `clusterPort` those of a cluster. */
   readonly port: number
   readonly ownPort: number
+  readonly clusterPort: number
   /** The messages of the warnings and errors that were logged. */
   readonly log: readonly string[]
   /** A new client, by default on the shared port. `stop` closes it. */
@@ -63,6 +64,7 @@ export async function startRedis(options: Partial<RedisOptions> = {}, given?: In
   const http = new HttpServer(node.api, httpOptionsDefault, logger, undefined, redis)
   const { port } = await http.listen('127.0.0.1', 0)
   const ownPort = await redis.listen('127.0.0.1', 0)
+  const clusterPort = await redis.listen('127.0.0.1', 0, undefined, 'cluster')
   const clients: RespClient[] = []
   const connect = (to = port): RespClient => clients[clients.push(new RespClient(to)) - 1]!
   const stop = async (): Promise<void> => {
@@ -75,7 +77,7 @@ export async function startRedis(options: Partial<RedisOptions> = {}, given?: In
       10_000
     )
   }
-  return { node, redis, port, ownPort, log, connect, stop }
+  return { node, redis, port, ownPort, clusterPort, log, connect, stop }
 }
 
 /** Runs `body` with a new node and new servers, and stops them even if `body` fails. */

@@ -125,6 +125,8 @@ export class InterceptingNode implements RedisNode {
   readonly status: NodeApi['status'] = () => this.#driver.status()
   readiness: NodeApi['readiness'] = () => this.#driver.readiness()
   members: NodeApi['members'] = () => this.#driver.members()
+  readonly map: NodeApi['map'] = () => this.#driver.map()
+  partitions: NodeApi['partitions'] = () => this.#driver.partitions()
   surveyMembers: NodeApi['surveyMembers'] = (callback) => {
     this.#driver.surveyMembers(callback)
     this.advance(1)

@@ -25,6 +25,7 @@ const memberSchema = s.namedObject(
     incarnation: s.integer(),
     multiaddrs: s.array(s.string()),
     http: s.string(),
+    redisCluster: s.optional(s.string('Its port for Redis Cluster clients, if it has one.')),
     self: s.boolean(),
     reached: s.nullable(s.boolean()),
     isDown: s.optional(s.boolean('Only if its machine refused the last attempt to connect.')),

@@ -1,4 +1,5 @@
 /** The types and helpers with which Redis commands are declared. `table.ts` lists all commands. */
+import type { BucketRange } from '../../../base/index.js'
 import type { Command as Row, ErrorReply } from '../../../core/redis/index.js'
 import type { Publication } from '../../../ports/index.js'
 import type { ListingScope } from '../../../../protocols/kv/index.js'
@@ -47,6 +48,13 @@ export interface ExclusiveContext extends Context {
   readonly scanCountMin?: number
   done(reply: Reply): void
 }
+
+/**
+ * The buckets that a command lists or counts. Undefined stands for all. Cluster clients add up the replies of all
+ * masters, but a script does not.
+ */
+export const listedBuckets = ({ session, listed }: ExclusiveContext): readonly BucketRange[] | undefined =>
+  listed === undefined ? session.cluster?.slots.get().ownBuckets : undefined
 
 interface Description {
   /** The command's name, in lower case. */

@@ -87,7 +87,7 @@ function hello([version, ...options]: Args, context: Context): Reply {
     version: REDIS_VERSION,
     proto: protocol,
     id: session.id,
-    mode: 'standalone',
+    mode: session.mode,
     role: 'master',
     modules: []
   })
@@ -168,7 +168,10 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
       'Changes the database; one above 0 lies in a single partition',
       'nothing',
       ([index], { session }) => {
-        session.database = databaseNumber(index)
+        const database = databaseNumber(index)
+        if (database > 0 && session.mode === 'cluster')
+          throw new CommandError('ERR SELECT is not allowed in cluster mode')
+        session.database = database
         return OK
       }
     ),

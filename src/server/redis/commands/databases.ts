@@ -1,6 +1,6 @@
 /** The commands on whole databases: they list, count and clear keys. */
 import { toBucket } from '../../../base/index.js'
-import type { Glob } from '../../../base/index.js'
+import type { BucketRange, Glob } from '../../../base/index.js'
 import { randomInt } from 'node:crypto'
 import { errorReply, OK } from '../../../core/redis/index.js'
 import type { ScanResponse, ScannedKey, ScanRequest } from '../../../ports/index.js'
@@ -8,7 +8,7 @@ import { CommandError, failureReply, SYNTAX } from '../errors.js'
 import { replyBytes } from '../resp/outgoing.js'
 import { EncodedList, latin1 } from '../resp/reply-writer.js'
 import { integer, required, word } from './arguments.js'
-import { exclusive } from './command.js'
+import { exclusive, listedBuckets } from './command.js'
 import type { Args, Command, ExclusiveContext } from './command.js'
 import { compileGlob } from './glob.js'
 import { anyToken, entireDatabase } from './permissions.js'
@@ -29,13 +29,14 @@ type Bounds = (ScanResponse & { readonly kind: 'page' })['bounds']
 function page(
   command: ExclusiveContext,
   request: Partial<ScanRequest> & Pick<ScanRequest, 'limit'>,
-  use: (keys: readonly ScannedKey[], cursor: string | undefined, bounds: Bounds) => void
+  use: (keys: readonly ScannedKey[], cursor: string | undefined, bounds: Bounds) => void,
+  buckets = listedBuckets(command)
 ): void {
   const { database } = command
   const { principal } = command.session
   const error = principal.invalidation?.() ?? principal.authorizePrefix('read', database, request.prefix)
   if (error !== undefined) return command.done(failureReply(error))
-  command.store.scan({ database, reverse: false, order: 'any', withValues: false, ...request }, (reply) => {
+  command.store.scan({ database, reverse: false, order: 'any', withValues: false, ...request }, buckets, (reply) => {
     if (reply.kind === 'page')
       filterExpired(command, reply.keys, (keys) => {
         use(keys, reply.cursor, reply.bounds)
@@ -183,6 +184,20 @@ function randomKey(_args: Args, command: ExclusiveContext): void {
   const pick = (keys: readonly ScannedKey[]): void => {
     command.done(keys[randomInt(Math.max(1, keys.length))]?.key ?? null)
   }
+  // Only a scan in the order of the buckets can leave some out. It begins at a random one, and wraps around.
+  const sampleBuckets = (buckets: readonly BucketRange[], rest: readonly BucketRange[], cursor?: string): void => {
+    const use = (keys: readonly ScannedKey[], next: string | undefined): void => {
+      if (keys.length > 0 || (next === undefined && rest.length === 0)) pick(keys)
+      else if (next === undefined) sampleBuckets(rest, [])
+      else sampleBuckets(buckets, rest, next)
+    }
+    page(command, { limit: SAMPLE_KEY_COUNT, cursor }, use, buckets)
+  }
+  const own = listedBuckets(command)
+  if (own !== undefined) {
+    const start = own[randomInt(Math.max(1, own.length))]
+    return sampleBuckets(start ? [{ ...start, first: toBucket(randomInt(start.first, start.last + 1)) }] : [], own)
+  }
   const sample = (cursor: string | undefined): void => {
     page(command, { order: 'bytes', limit: SAMPLE_KEY_COUNT, cursor }, (first, next) => {
       const [lowest] = first
@@ -254,7 +269,7 @@ export const DATABASE_COMMANDS: readonly Command[] = [
   exclusive('KEYS pattern', 2, 'Lists all keys that match a pattern', anyToken, false, allKeys),
   exclusive('RANDOMKEY', 1, 'Returns some key', entireDatabase('read'), false, randomKey),
   exclusive('DBSIZE', 1, 'Counts the keys of the database', entireDatabase('read'), false, (_args, command) => {
-    command.store.count(command.database, (reply) => {
+    command.store.count(command.database, listedBuckets(command), (reply) => {
       command.done(reply.kind === 'failed' ? failureReply(reply.detail) : reply.keyCount)
     })
   }),

@@ -9,6 +9,7 @@ import { VerbatimReply } from '../resp/outgoing.js'
 import { REDIS_VERSION } from '../server-state.js'
 import type { RedisStatistics } from '../statistics.js'
 import { word } from './arguments.js'
+import { listedBuckets } from './command.js'
 import type { Args, Context, ExclusiveContext } from './command.js'
 
 /**
@@ -49,7 +50,7 @@ function defaultSections(
   return {
     Server: {
       redis_version: REDIS_VERSION,
-      redis_mode: 'standalone',
+      redis_mode: session.mode,
       server_name: 'gokeydb',
       gokeydb_version: status?.version ?? '',
       gokeydb_node: status?.name ?? '',
@@ -106,7 +107,7 @@ function defaultSections(
     Errorstats: Object.fromEntries(
       [...statistics.errors].map(([code, count]) => [`errorstat_${code}`, `count=${count}`])
     ),
-    Cluster: { cluster_enabled: 0 },
+    Cluster: { cluster_enabled: Number(session.mode === 'cluster') },
     Keyspace: keyspace
   }
 }
@@ -156,10 +157,11 @@ export function info(args: Args, command: ExclusiveContext): void {
     )
   }
   if (!isWanted('keyspace')) return sendReply({})
-  node.keyspace({ timeoutMs: COUNT_MS_MAX, requester: command.store.requester }, (found) => {
+  const buckets = listedBuckets(command)
+  node.keyspace({ timeoutMs: COUNT_MS_MAX, requester: command.store.requester, buckets }, (found) => {
     const lines: Record<string, string> = {}
     for (const { database, keyCount, expiringCount, averageTtlMs } of found.kind === 'failed' ? [] : found.databases)
-      if (principal.authorizePrefix('read', database) === undefined)
+      if (principal.authorizePrefix('read', database) === undefined && (database === 0 || buckets === undefined))
         lines[`db${database}`] = `keys=${keyCount},expires=${expiringCount},avg_ttl=${averageTtlMs}`
     sendReply(lines)
   })

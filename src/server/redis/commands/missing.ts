@@ -11,8 +11,8 @@ const NAMES: Readonly<Record<string, string>> = {
   'dumps; copy keys with "gokeydb export" and "gokeydb import"': 'dump restore migrate sync psync',
   'command that is atomic over two databases; use a prefix and RENAME': 'move',
   'users or passwords': 'acl',
-  'cluster mode, and needs none: connect to any node as to a single Redis, or to a Sentinel':
-    'readonly readwrite asking replicaof slaveof',
+  'cluster mode on this port; connect as to a single Redis, or use --redis-cluster-port': 'readonly readwrite asking',
+  'such command; the nodes replicate by themselves': 'replicaof slaveof',
   'need for this: every write is on the disks of a majority before its reply': 'save bgsave bgrewriteaof wait',
   'such command; stop a node with a signal': 'shutdown'
 }

@@ -4,16 +4,16 @@
  */
 import type { Permission } from '../../access/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
-import { status } from '../../../core/redis/index.js'
-import type { Publication, TopicKind } from '../../../ports/index.js'
+import { bytesOf, status } from '../../../core/redis/index.js'
+import type { Publication, PubSubApi, TopicKind } from '../../../ports/index.js'
 import { CommandError } from '../errors.js'
 import { LETTERS } from '../pubsub/encoding.js'
 import { copyBuffers } from '../resp/copy-buffers.js'
-import { EncodedList } from '../resp/reply-writer.js'
+import { EncodedList, latin1 } from '../resp/reply-writer.js'
 import { required, subcommands, word } from './arguments.js'
 import type { Subcommands } from './arguments.js'
 import { exclusive, local, publishCommand } from './command.js'
-import type { Command } from './command.js'
+import type { Command, Context } from './command.js'
 import { compileGlob } from './glob.js'
 import { anyToken } from './permissions.js'
 import type { PermissionCheck } from './permissions.js'
@@ -78,12 +78,30 @@ const publish = (kind: Publication['kind']): Command =>
     ([channel, payload]) => ({ kind, channel: required(channel), payload: required(payload) })
   )
 
+/** The subscriptions that `PUBSUB` describes. On the cluster port they are this node's, since clients add them up. */
+function subscriptionsOf(
+  { server, session }: Context,
+  kind: TopicKind
+): Pick<PubSubApi, 'topics' | 'subscriberCount' | 'topicCount'> {
+  if (session.cluster === undefined) return server.node.pubsub
+  const counts = new Map<string, number>()
+  for (const { subscriptions } of server.sessions)
+    for (const name of subscriptions.names[kind]) counts.set(name, (counts.get(name) ?? 0) + 1)
+  return {
+    topics: () => Array.from(counts, ([name, subscriberCount]) => ({ kind, name: bytesOf(name), subscriberCount })),
+    subscriberCount: ({ name }) => counts.get(latin1(name)) ?? 0,
+    topicCount: () => counts.size
+  }
+}
+
 const listing = (kind: Publication['kind']): Subcommands[string] => [
   0,
   1,
-  ([pattern = ANY_NAME], { server }) => {
+  ([pattern = ANY_NAME], context) => {
     const glob = compileGlob(pattern)
-    const names = server.node.pubsub.topics(kind).map(({ name }) => name)
+    const names = subscriptionsOf(context, kind)
+      .topics(kind)
+      .map(({ name }) => name)
     if (glob.searchedLength * names.reduce((sum, { length }) => sum + length, 0) > LISTING_STEPS_MAX)
       throw new CommandError(
         'LIMIT the pattern would take too long to match with all channels; use less text between two *'
@@ -97,8 +115,10 @@ const listing = (kind: Publication['kind']): Subcommands[string] => [
 const counting = (kind: Publication['kind']): Subcommands[string] => [
   0,
   Infinity,
-  (names, { server }) =>
-    copyBuffers(names).flatMap((name) => [name, server.node.pubsub.subscriberCount({ kind, name })])
+  (names, context) => {
+    const subscriptions = subscriptionsOf(context, kind)
+    return copyBuffers(names).flatMap((name) => [name, subscriptions.subscriberCount({ kind, name })])
+  }
 ]
 
 const HELP = [
@@ -139,7 +159,7 @@ export const PUBSUB_COMMANDS: readonly Command[] = [
       subcommands('pubsub', {
         channels: listing('channel'),
         numsub: counting('channel'),
-        numpat: [0, 0, (_args, { server }) => server.node.pubsub.topicCount('pattern')],
+        numpat: [0, 0, (_args, context) => subscriptionsOf(context, 'pattern').topicCount('pattern')],
         shardchannels: listing('shard'),
         shardnumsub: counting('shard'),
         help: [0, 0, () => HELP]

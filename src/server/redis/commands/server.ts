@@ -2,7 +2,6 @@
  * The commands with which clients and tools inspect the server. Each reply describes only the node that received the
  * command.
  */
-import { slotOf } from '../../../core/placement/index.js'
 import { OK } from '../../../core/redis/index.js'
 import { VALUE_BYTES_MAX } from '../../../ports/index.js'
 import { CommandError, failureReply, wrongArity } from '../errors.js'
@@ -10,6 +9,7 @@ import { mapReply } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
 import { SLOW_COUNT_MAX, SLOW_MS } from '../server-state.js'
 import { integer, subcommands, word } from './arguments.js'
+import { CLUSTER_COMMAND } from './cluster.js'
 import { exclusive, local } from './command.js'
 import type { Args, Command, Context, ExclusiveContext } from './command.js'
 import { compileGlob } from './glob.js'
@@ -47,7 +47,7 @@ function configGet([, ...patterns]: Args, command: ExclusiveContext): void {
     'slowlog-log-slower-than': SLOW_MS * 1000,
     'slowlog-max-len': SLOW_COUNT_MAX,
     'latency-monitor-threshold': 0,
-    'cluster-enabled': 'no'
+    'cluster-enabled': command.session.cluster === undefined ? 'no' : 'yes'
   }
   const found: Record<string, string> = {}
   for (const pattern of patterns) {
@@ -96,16 +96,6 @@ const slowLog = subcommands('slowlog', {
   ]
 })
 
-const keySlot = subcommands('cluster', { keyslot: [1, 1, ([key]) => slotOf(key!)] })
-
-function cluster(args: Args, context: Context): Reply {
-  if (word(args[0]) === 'keyslot') return keySlot(args, context)
-  // Begins with Redis' wording, because clients match on it.
-  throw new CommandError(
-    'ERR This instance has cluster support disabled. Connect to any node as to a single Redis. GoKeyDB has CLUSTER KEYSLOT.'
-  )
-}
-
 export const SERVER_COMMANDS: readonly Command[] = [
   exclusive('INFO [section ...]', -1, 'Describes this node', anyToken, false, info),
   {
@@ -146,6 +136,6 @@ export const SERVER_COMMANDS: readonly Command[] = [
     anyToken,
     subcommands('latency', { latest: [0, 0, () => []] })
   ),
-  local('CLUSTER KEYSLOT key', -2, "Returns a key's hash slot, as Redis Cluster does", anyToken, cluster),
+  CLUSTER_COMMAND,
   local('MODULE LIST', -2, 'There are no modules', anyToken, subcommands('module', { list: [0, 0, () => []] }))
 ]

@@ -1,8 +1,11 @@
 /** All commands by name, and `COMMAND`, which describes them. */
-import { COMMAND_GROUPS, status } from '../../../core/redis/index.js'
+import { bytesOf, COMMAND_GROUPS, fitsArity, status } from '../../../core/redis/index.js'
+import { CommandError } from '../errors.js'
 import { mapReply } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
+import { latin1 } from '../resp/reply-writer.js'
 import { subcommands, word } from './arguments.js'
+import { CLUSTER_PORT_COMMANDS } from './cluster.js'
 import { local } from './command.js'
 import type { Args, Command } from './command.js'
 import { CONNECTION_COMMANDS } from './connection.js'
@@ -21,6 +24,7 @@ const NAME_COUNT_MAX = 512
 const describing = subcommands('command', {
   count: [0, 0, () => COMMANDS.size],
   list: [0, 0, () => [...COMMANDS.keys()]],
+  getkeys: [1, Infinity, keysOf],
   info: [0, NAME_COUNT_MAX, (names) => named(names).map((command) => (command === undefined ? null : infoOf(command)))],
   docs: [
     0,
@@ -36,7 +40,7 @@ const describing = subcommands('command', {
 
 const COMMAND: Command = {
   ...local(
-    'COMMAND [COUNT|LIST|INFO [name ...]|DOCS [name ...]]',
+    'COMMAND [COUNT|LIST|GETKEYS command [argument ...]|INFO [name ...]|DOCS [name ...]]',
     -1,
     'Describes the commands',
     anyToken,
@@ -66,6 +70,24 @@ export const COMMANDS: ReadonlyMap<string, Command> = new Map(
     .flat()
     .map((command) => [command.name, command])
 )
+
+/** The commands of the cluster port, by their name in lower case. */
+export const COMMANDS_OF_CLUSTER_PORT: ReadonlyMap<string, Command> = new Map([
+  ...COMMANDS,
+  ...CLUSTER_PORT_COMMANDS.map((command) => [command.name, command] as const)
+])
+
+/** `COMMAND GETKEYS`. The errors have Redis' wording, because redis-py matches on it. */
+function keysOf([name, ...args]: Args): Reply {
+  const command = COMMANDS.get(word(name))
+  if (command === undefined) throw new CommandError('ERR Invalid command specified')
+  if (!fitsArity(command.arity, 1 + args.length))
+    throw new CommandError('ERR Invalid number of arguments specified for command')
+  const words = args.map(latin1)
+  const keys = command.kind === 'keyed' ? command.row.keys(words) : command.keys === undefined ? [] : words
+  if (keys.length === 0) throw new CommandError('ERR The command has no key arguments')
+  return keys.map(bytesOf)
+}
 
 const named = (names: Args): Array<Command | undefined> =>
   names.length === 0 ? [...COMMANDS.values()] : names.map((name) => COMMANDS.get(word(name)))

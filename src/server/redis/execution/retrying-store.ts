@@ -12,7 +12,8 @@ import type {
   ScanRequest,
   ScriptChange,
   ScriptChangeResponse,
-  TransactionResponse
+  TransactionResponse,
+  StoreOptions
 } from '../../../ports/index.js'
 import type { Transaction, WriteOperation } from '../../../../protocols/kv/index.js'
 import { CLIENT_LEFT } from '../errors.js'
@@ -27,6 +28,7 @@ interface Options {
   readonly consistency: 'linearizable'
   readonly allowsFastPath: true
   readonly isDivisible: true
+  readonly buckets?: StoreOptions['buckets']
   readonly requester: Requester
 }
 
@@ -98,16 +100,16 @@ export class RetryingStore {
     this.#call(this.#write, operation, callback)
   }
 
-  scan(request: ScanRequest, callback: (reply: ScanResponse) => void): void {
-    this.#call((...given) => this.#node.store.scan(...given), request, callback)
+  scan(request: ScanRequest, buckets: StoreOptions['buckets'], callback: (reply: ScanResponse) => void): void {
+    this.#call((...given) => this.#node.store.scan(...given), request, callback, { ...this.#options, buckets })
   }
 
   clear(request: ClearRequest, callback: (reply: ClearResponse) => void): void {
     this.#call((...given) => this.#node.store.clear(...given), request, callback)
   }
 
-  count(database: number, callback: (reply: CountResponse) => void): void {
-    this.#call((...given) => this.#node.store.count(...given), database, callback)
+  count(database: number, buckets: StoreOptions['buckets'], callback: (reply: CountResponse) => void): void {
+    this.#call((...given) => this.#node.store.count(...given), database, callback, { ...this.#options, buckets })
   }
 
   changeScripts(change: ScriptChange, callback: (reply: ScriptChangeResponse) => void): void {

@@ -2,6 +2,7 @@ import type { Authenticator, Principal, ConnectionPermit } from '../../access/in
 import { OK } from '../../../core/redis/index.js'
 import type { ErrorReply, Protocol } from '../../../core/redis/index.js'
 import type { GapCause, Publication, PubSubApi, Requester, Subscriber, Topic, TopicKind } from '../../../ports/index.js'
+import type { ClusterSession } from '../cluster/cluster-session.js'
 import { failureReply } from '../errors.js'
 import { EncodedReply } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
@@ -15,6 +16,7 @@ interface Owner {
   readonly permit: ConnectionPermit
   readonly principal: Principal
   readonly protocol: Protocol
+  readonly cluster: Pick<ClusterSession, 'isForeignNotification'> | undefined
 }
 
 /**
@@ -72,6 +74,7 @@ export class SubscriptionManager implements Subscriber {
   }
 
   deliver(publication: Publication, topic: Topic): void {
+    if (this.#owner.cluster?.isForeignNotification(publication) === true) return
     // A message for an unconfirmed subscription is held back with all later ones. It cannot be dropped, because the
     // node has counted this client as a receiver.
     if (this.#unconfirmed?.kind === topic.kind && this.#unconfirmed.names.has(latin1(topic.name))) this.outbox.hold()
