@@ -67,6 +67,8 @@ const MATRIX_ROWS = {
   upgrade: 'a rolling upgrade under load from an earlier commit',
   scale: 'nodes and partitions double and halve under load, and a node is lost',
   growth: 'one node grows to twelve under load, with no command but --join',
+  routing:
+    'three nodes grow to twelve and shrink to four under `connect` and a Redis Cluster client, while masters die',
   capacity: '32 nodes join and balance, and eight are lost'
 }
 export type MatrixRowName = keyof typeof MATRIX_ROWS

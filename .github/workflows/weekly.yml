@@ -50,6 +50,7 @@ jobs:
           - name: scale
             args: --keys 1000000
           - name: growth
+          - name: routing
           - name: capacity
           # The other suites.
           - name: kubo

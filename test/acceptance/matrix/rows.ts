@@ -17,7 +17,7 @@ import {
   scaleTo,
   splitAutomatically
 } from './faults/scaling.js'
-import { allNodes, masterOf, nodeAt, otherThan, transactionCoordinator } from './faults/targets.js'
+import { allNodes, busiestMaster, masterOf, nodeAt, otherThan, transactionCoordinator } from './faults/targets.js'
 import { expectEqualReplicas, rollingUpgrade } from './faults/upgrade.js'
 import { expectPreferredZone, loseZone, restoreZone } from './faults/zones.js'
 import type { Row } from './run.js'
@@ -32,6 +32,7 @@ import { mixedKeys } from './workloads/mixed-keys.js'
 import { jobs, messages, scripts, shortLivedClients, watches } from './workloads/paced.js'
 import { registers } from './workloads/registers.js'
 import { PROBED, resources } from './workloads/resources/index.js'
+import { routedClients } from './workloads/routed.js'
 import { saturation } from './workloads/saturation.js'
 import { scans } from './workloads/scans.js'
 import { transfers } from './workloads/transfers/index.js'
@@ -47,6 +48,7 @@ const ALIKE: Topology = { nodes: 3, bootstrap: 'expect' }
 const [OLDEST, SECOND] = [nodeAt(0), nodeAt(1)]
 
 const KILLS_IN_TURN = [0, 1, 2].map((index) => outage('kill -9', nodeAt(index), untilProgress))
+const KILL_MASTER = outage('kill -9', busiestMaster, untilProgress)
 
 /** Sizes on both sides of the limit for large values, so that small and large values replace each other. */
 const HOT_SIZES = [100, 100, 4095, 4096, 20_000, 65_536, 200_000]
@@ -235,6 +237,27 @@ export const ROWS: Readonly<Record<MatrixRowName, Row>> = {
     topology: { nodes: 1, recoveryMsMax: 600_000 },
     workloads: [registers({ keys: 20_000, perSecond: 100 })],
     faults: [growTo(3), splitAutomatically, growTo(4), expectAdvice, growTo(12), splitAutomatically]
+  },
+  routing: {
+    topology: {
+      nodes: 3,
+      recoveryMsMax: 600_000,
+      environment: { GOKEYDB_NETWORK_REDIS_CLUSTER_PORT: '0', GOKEYDB_TUNING_SPLIT_AFTER_MS: '10000' }
+    },
+    workloads: [routedClients],
+    // Masters are killed while replicas move, and at rest.
+    faults: [
+      KILL_MASTER,
+      growTo(7),
+      KILL_MASTER,
+      growTo(12),
+      splitAutomatically,
+      KILL_MASTER,
+      leave(4),
+      KILL_MASTER,
+      leave(4),
+      KILL_MASTER
+    ]
   },
   capacity: {
     topology: { nodes: 2, recoveryMsMax: 600_000, environment: { GOKEYDB_TUNING_SPLIT_AFTER_MS: '10000' } },
