@@ -20,7 +20,6 @@ const SLOW: readonly string[] = [
   'core/redis/cost.',
   'architecture/runner.',
   'architecture/harness.',
-  'client/backup/untagged.',
   'node/transactions/backup.',
   'client/database/conformance.',
   'client/transfer/commands.',

@@ -115,7 +115,6 @@ import type {
   MapMembership,
   MapPlacement,
   MapRaise,
-  MapRecordUntagged,
   MapRecovery,
   MapReplacement,
   MapRequest,
@@ -144,6 +143,7 @@ import type {
   PlanStep,
   PlanStepKind,
   PlanView,
+  RecentWrites,
   RecoveredGroup,
   Rejection,
   RejectionCode,
@@ -1632,7 +1632,6 @@ export function writeClusterMap(writer: Writer, value: ClusterMap): void {
     writeMapAdmission(writer, message.admission)
     writer.end(begun17)
   }
-  if (message.hasUntaggedTransactions !== undefined) writer.bool(18, message.hasUntaggedTransactions)
   if (message.hasAutoPartitions !== undefined) writer.bool(19, message.hasAutoPartitions)
   if (message.scripts !== undefined) {
     assert(message.scripts.length <= SCRIPT_COUNT_MAX, 'too many scripts in cluster map')
@@ -1665,7 +1664,6 @@ export function readClusterMap(reader: Reader): ClusterMap | undefined {
   let tokens: MapToken[] | undefined
   let revokedEpoch: Epoch | undefined
   let admission: MapAdmission | undefined
-  let hasUntaggedTransactions: true | undefined
   let hasAutoPartitions: true | undefined
   let scripts: MapScript[] | undefined
   let scriptsFlushedEpoch: Epoch | undefined
@@ -1767,13 +1765,6 @@ export function readClusterMap(reader: Reader): ClusterMap | undefined {
       case 17:
         admission = readMapAdmission(reader.message())
         break
-      case 18: {
-        const item = reader.bool()
-        if (item) {
-          hasUntaggedTransactions = item
-        }
-        break
-      }
       case 19: {
         const item = reader.bool()
         if (item) {
@@ -1820,7 +1811,6 @@ export function readClusterMap(reader: Reader): ClusterMap | undefined {
   if (tokens !== undefined) encoded.tokens = tokens
   if (revokedEpoch !== undefined) encoded.revokedEpoch = revokedEpoch
   if (admission !== undefined) encoded.admission = admission
-  if (hasUntaggedTransactions !== undefined) encoded.hasUntaggedTransactions = hasUntaggedTransactions
   if (hasAutoPartitions !== undefined) encoded.hasAutoPartitions = hasAutoPartitions
   if (scripts !== undefined) encoded.scripts = scripts
   if (scriptsFlushedEpoch !== undefined) encoded.scriptsFlushedEpoch = scriptsFlushedEpoch
@@ -2611,7 +2601,6 @@ export function writeMapScaling(writer: Writer, message: MapScaling): void {
     writer.end(begun4)
   }
   if (message.isAutomatic !== undefined) writer.bool(5, message.isAutomatic)
-  if (message.isConfirmed !== undefined) writer.bool(6, message.isConfirmed)
 }
 
 export function readMapScaling(reader: Reader): MapScaling {
@@ -2621,7 +2610,6 @@ export function readMapScaling(reader: Reader): MapScaling {
   let sizeBytes = 0
   let placement: ConfiguredPlacement | undefined
   let isAutomatic: true | undefined
-  let isConfirmed: true | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -2643,13 +2631,6 @@ export function readMapScaling(reader: Reader): MapScaling {
         }
         break
       }
-      case 6: {
-        const item = reader.bool()
-        if (item) {
-          isConfirmed = item
-        }
-        break
-      }
       default:
         reader.skip()
         continue
@@ -2659,7 +2640,6 @@ export function readMapScaling(reader: Reader): MapScaling {
   requireFields('map scaling', seen, 0b1110)
   const message: Mutable<MapScaling> = { kind: 'scale', partitionCount, stepCount, sizeBytes, placement }
   if (isAutomatic !== undefined) message.isAutomatic = isAutomatic
-  if (isConfirmed !== undefined) message.isConfirmed = isConfirmed
   return message
 }
 
@@ -3250,22 +3230,6 @@ export function readMapReplacement(reader: Reader): MapReplacement {
 
 export const mapReplacementCodec = messageCodec('map replacement', writeMapReplacement, readMapReplacement)
 
-export function writeMapRecordUntagged(_writer: Writer, _message: MapRecordUntagged): void {}
-
-export function readMapRecordUntagged(reader: Reader): MapRecordUntagged {
-  for (let field = reader.field(); field !== 0; field = reader.field()) {
-    switch (field) {
-      default:
-        reader.skip()
-        continue
-    }
-  }
-  const message: MapRecordUntagged = { kind: 'record-untagged' }
-  return message
-}
-
-export const mapRecordUntaggedCodec = messageCodec('map record untagged', writeMapRecordUntagged, readMapRecordUntagged)
-
 export function writeMapLoadScript(writer: Writer, message: MapLoadScript): void {
   const begun1 = writer.begin(1)
   writeMapScript(writer, message.script)
@@ -3348,7 +3312,6 @@ const fieldByMapCommandKind = {
   'revoke-node': 22,
   zone: 24,
   replace: 25,
-  'record-untagged': 26,
   'load-script': 27,
   'flush-scripts': 28
 }
@@ -3400,7 +3363,7 @@ const mapCommandDecoders: FrameCodec<MapCommand>['decoders'] = [
   undefined,
   readMapZones,
   readMapReplacement,
-  readMapRecordUntagged,
+  undefined,
   readMapLoadScript,
   readMapFlushScripts
 ]
@@ -3551,12 +3514,6 @@ export function writeMapCommand(writer: Writer, message: MapCommand): void {
       writer.end(begun25)
       break
     }
-    case 'record-untagged': {
-      const begun26 = writer.begin(26)
-      writeMapRecordUntagged(writer, message)
-      writer.end(begun26)
-      break
-    }
     case 'load-script': {
       const begun27 = writer.begin(27)
       writeMapLoadScript(writer, message)
@@ -3676,10 +3633,6 @@ export const mapCommandCodec = {
           writeMapReplacement(writer, message)
           break
         }
-        case 'record-untagged': {
-          writeMapRecordUntagged(writer, message)
-          break
-        }
         case 'load-script': {
           writeMapLoadScript(writer, message)
           break
@@ -3797,6 +3750,41 @@ export function readChangeReply(reader: Reader): ChangeReply | undefined {
 
 export const changeReplyCodec = messageCodec('change reply', writeChangeReply, readChangeReply)
 
+export function writeRecentWrites(writer: Writer, message: RecentWrites): void {
+  writer.uint(1, message.count)
+  writer.uint(2, message.untaggedCount)
+  writer.bool(3, message.isDiskFilling)
+}
+
+export function readRecentWrites(reader: Reader): RecentWrites {
+  let seen = 0
+  let count = 0
+  let untaggedCount = 0
+  let isDiskFilling = false
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1:
+        count = reader.uint()
+        break
+      case 2:
+        untaggedCount = reader.uint()
+        break
+      case 3:
+        isDiskFilling = reader.bool()
+        break
+      default:
+        reader.skip()
+        continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('recent writes', seen, 0b1110)
+  const message: RecentWrites = { count, untaggedCount, isDiskFilling }
+  return message
+}
+
+export const recentWritesCodec = messageCodec('recent writes', writeRecentWrites, readRecentWrites)
+
 export function writePlanRequest(writer: Writer, message: PlanRequest): void {
   writer.uint(1, message.id)
   assert(
@@ -3805,6 +3793,11 @@ export function writePlanRequest(writer: Writer, message: PlanRequest): void {
   )
   writer.uint(2, message.partitionCount ?? 0)
   if (message.isJoining !== undefined) writer.bool(3, message.isJoining)
+  if (message.writes !== undefined) {
+    const begun4 = writer.begin(4)
+    writeRecentWrites(writer, message.writes)
+    writer.end(begun4)
+  }
 }
 
 export function readPlanRequest(reader: Reader): PlanRequest {
@@ -3812,6 +3805,7 @@ export function readPlanRequest(reader: Reader): PlanRequest {
   let id = 0
   let partitionCount: number | undefined
   let isJoining: true | undefined
+  let writes: RecentWrites | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -3832,6 +3826,9 @@ export function readPlanRequest(reader: Reader): PlanRequest {
         }
         break
       }
+      case 4:
+        writes = readRecentWrites(reader.message())
+        break
       default:
         reader.skip()
         continue
@@ -3841,6 +3838,7 @@ export function readPlanRequest(reader: Reader): PlanRequest {
   requireFields('plan request', seen, 0b110)
   const message: Mutable<PlanRequest> = { kind: 'plan-request', id, partitionCount }
   if (isJoining !== undefined) message.isJoining = isJoining
+  if (writes !== undefined) message.writes = writes
   return message
 }
 
@@ -4151,6 +4149,7 @@ export function writePlanReply(writer: Writer, message: PlanReply): void {
     }
   }
   if (message.splitInMs !== undefined) writer.uint(9, message.splitInMs)
+  if (message.isSplitPostponed !== undefined) writer.bool(10, message.isSplitPostponed)
 }
 
 export function readPlanReply(reader: Reader): PlanReply | undefined {
@@ -4162,6 +4161,7 @@ export function readPlanReply(reader: Reader): PlanReply | undefined {
   let tolerance: number | undefined
   let neededZones: string[] | undefined
   let splitInMs: number | undefined
+  let isSplitPostponed: true | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1:
@@ -4193,6 +4193,13 @@ export function readPlanReply(reader: Reader): PlanReply | undefined {
       case 9:
         splitInMs = reader.uint()
         break
+      case 10: {
+        const item = reader.bool()
+        if (item) {
+          isSplitPostponed = item
+        }
+        break
+      }
       default:
         reader.skip()
         continue
@@ -4206,6 +4213,7 @@ export function readPlanReply(reader: Reader): PlanReply | undefined {
   if (tolerance !== undefined) message.tolerance = tolerance
   if (neededZones !== undefined) message.neededZones = neededZones
   if (splitInMs !== undefined) message.splitInMs = splitInMs
+  if (isSplitPostponed !== undefined) message.isSplitPostponed = isSplitPostponed
   return message
 }
 

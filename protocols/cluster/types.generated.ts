@@ -483,11 +483,6 @@ export interface ClusterMap {
   /** The invites and the revoked nodes. Absent until the first invite or revocation of a node. */
   readonly admission?: MapAdmission
   /**
-   * Set before the first transaction runs whose keys have no common hash tag, and never cleared. Such transactions are
-   * fastest while the cluster has one partition.
-   */
-  readonly hasUntaggedTransactions?: true
-  /**
    * Set while the number of partitions is `auto`: the coordinator then splits them as members join. Never together
    * with `PLACED_BY_FILE`.
    */
@@ -517,7 +512,6 @@ export interface EncodedClusterMap {
   readonly tokens?: readonly MapToken[]
   readonly revokedEpoch?: Epoch
   readonly admission?: MapAdmission
-  readonly hasUntaggedTransactions?: true
   readonly hasAutoPartitions?: true
   readonly scripts?: readonly MapScript[]
   readonly scriptsFlushedEpoch?: Epoch
@@ -679,8 +673,6 @@ export interface MapScaling {
   readonly placement: ConfiguredPlacement | undefined
   /** Set if the coordinator begins the plan by itself, because members have joined. */
   readonly isAutomatic?: true
-  /** Set if an operator has confirmed that untagged transactions may become slower and less available. */
-  readonly isConfirmed?: true
 }
 
 /** Cancels and reverts the plan that began with `epoch`, or the current plan if `epoch` is undefined. */
@@ -820,11 +812,6 @@ export interface MapReplacement {
   readonly by?: MemberId
 }
 
-/** Sets `ClusterMap.hasUntaggedTransactions`. */
-export interface MapRecordUntagged {
-  readonly kind: 'record-untagged'
-}
-
 /** Adds a script, and evicts the oldest ones beyond the limits. */
 export interface MapLoadScript {
   readonly kind: 'load-script'
@@ -888,7 +875,6 @@ export type MapCommand =
   | MapRevokeNode
   | MapZones
   | MapReplacement
-  | MapRecordUntagged
   | MapLoadScript
   | MapFlushScripts
 
@@ -922,6 +908,15 @@ export interface EncodedChangeReply {
   readonly rejection?: Rejection
 }
 
+/** The sender's recent writes, by which the coordinator decides whether the only partition splits. */
+export interface RecentWrites {
+  readonly count: number
+  /** The writes that would need two-phase commit after a split. */
+  readonly untaggedCount: number
+  /** Whether the sender's replica is larger than its free disk space. */
+  readonly isDiskFilling: boolean
+}
+
 /**
  * Requests from the coordinator a preview of a plan for `partitionCount` partitions or, if that is undefined, the
  * progress of the current plan.
@@ -932,6 +927,7 @@ export interface PlanRequest {
   readonly partitionCount: number | undefined
   /** The sender is a new member, and will report that it is ready if the reply has no `underReplicatedCount`. */
   readonly isJoining?: true
+  readonly writes?: RecentWrites
 }
 
 export type PlanState =
@@ -1018,6 +1014,8 @@ export interface PlanReply {
    * plan is pending.
    */
   readonly splitInMs?: number
+  /** Set instead of `splitInMs` if untagged writes postpone the automatic plan. */
+  readonly isSplitPostponed?: true
 }
 
 /** The changes of the map after epoch `after`, each of which led to the next epoch. */

@@ -1687,7 +1687,6 @@ export function writeProgramStep(writer: Writer, message: ProgramStep): void {
     writer.end(begun5)
   }
   if (message.checks.some(hasSince)) for (const item of message.checks.map(encodeSince)) writer.uint(6, item)
-  if (message.allowsAnyKey !== undefined) writer.bool(7, message.allowsAnyKey)
   if (message.rollsBack !== undefined) writer.bool(8, message.rollsBack)
   if (message.idempotency !== undefined) {
     const begun9 = writer.begin(9)
@@ -1704,7 +1703,6 @@ export function readProgramStep(reader: Reader): ProgramStep {
   let tag: string | undefined
   const originReplies: OriginReply[] = []
   let checkedSince: number[] | undefined
-  let allowsAnyKey: boolean | undefined
   let rollsBack: boolean | undefined
   let idempotency: StepIdempotency | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
@@ -1728,9 +1726,6 @@ export function readProgramStep(reader: Reader): ProgramStep {
         checkedSince ??= []
         checkedSince.push(reader.uint())
         continue
-      case 7:
-        allowsAnyKey = reader.bool()
-        break
       case 8:
         rollsBack = reader.bool()
         break
@@ -1742,17 +1737,7 @@ export function readProgramStep(reader: Reader): ProgramStep {
     }
     seen = markSeen(seen, field)
   }
-  const message = buildStep(
-    commands,
-    checks,
-    isTransaction,
-    tag,
-    originReplies,
-    checkedSince,
-    allowsAnyKey,
-    rollsBack,
-    idempotency
-  )
+  const message = buildStep(commands, checks, isTransaction, tag, originReplies, checkedSince, rollsBack, idempotency)
   return message
 }
 

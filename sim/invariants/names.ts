@@ -71,11 +71,6 @@ export const INVARIANTS = {
   'revoked-shut-out': 'a revoked peer is sent nothing but handshakes and rejections',
   'token-stays-revoked': 'a revoked token never returns',
   /**
-   * Transactions whose keys share no hash tag need a single partition. So a map must not have both
-   * `hasUntaggedTransactions` and an automatic plan to split that partition, unless an operator cancelled the plan.
-   */
-  'auto-spares-untagged': 'no automatic plan splits the only partition of a cluster that uses untagged transactions',
-  /**
    * A plan that the cluster starts by itself only adds partitions. Only an operator may cancel it, because cancelling
    * merges the new partitions again.
    */

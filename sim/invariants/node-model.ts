@@ -19,7 +19,6 @@ export interface MapView {
    * never been one.
    */
   readonly plan: ScalePlan | undefined
-  readonly hasUntaggedTransactions: boolean
   /** The invites and revoked peers. Undefined if there have never been any. */
   readonly admission: MapAdmission | undefined
   readonly tokens: readonly MapToken[]

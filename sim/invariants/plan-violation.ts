@@ -30,8 +30,6 @@ export function checkAutomaticPlan(reporter: ViolationReporter, node: string, ma
   if (plan?.isAutomatic !== true || plan.cancelledByOperator === true) return
   const [from, to] = [plan.from.partitionCount, plan.to.partitionCount]
   const subject = `in epoch ${epoch}, the automatic plan from ${from} to ${to} partitions is ${plan.state}`
-  if (from === 1 && map.hasUntaggedTransactions)
-    reporter.report('auto-spares-untagged', node, undefined, `${subject}, although untagged transactions are in use`)
   if (to <= from || plan.state === 'cancelling' || plan.state === 'cancelled')
     reporter.report('auto-only-splits', node, undefined, subject)
 }

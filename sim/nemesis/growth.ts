@@ -12,9 +12,8 @@ const FAULT_KINDS = ['pause', 'pause-master', 'split', 'isolate-master', 'crash'
 const DURATION_US_MIN = 8_000_000
 
 /**
- * Draws a scenario in which nodes join a cluster with `partitions: auto` until it splits by itself. Half of the seeds
- * also record the use of transactions without a common hash tag, which forbids that split. In a sixth, an operator
- * cancels the split.
+ * Draws a scenario in which nodes join a cluster with `partitions: auto` until it splits by itself. In a sixth of the
+ * seeds, an operator cancels the split.
  */
 export function growthScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/growth`)
@@ -38,10 +37,6 @@ export function growthScenario(seed: string, options: DrawOptions): Scenario {
     fromUs: 0,
     delayUs
   })
-  if (random.chance(1, 2)) {
-    const action = { do: 'record-untagged', through: 'any running' } as const
-    steps.push(random.chance(1, 2) ? at(random.below(durationUs), action) : { when: onPlan(0), action })
-  }
   if (random.chance(1, 6))
     steps.push({ when: onPlan(random.below(1_000_000)), action: { do: 'cancel-plan', through: 'any running' } })
   return {

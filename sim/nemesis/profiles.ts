@@ -151,7 +151,7 @@ const ROWS = [
   },
   {
     name: 'growth',
-    help: 'members join a cluster with partitions: auto, which splits unless untagged transactions come first; at least 8s',
+    help: 'members join a cluster with partitions: auto, which then splits; at least 8s',
     generate: growthScenario,
     seeds: 8,
     isCostly: true,

@@ -229,8 +229,6 @@ function describeMapCommand(command: MapCommand): string {
       return `cancel the plan${command.epoch === undefined ? '' : ` of epoch ${command.epoch}`}`
     case 'raise':
       return `raise the cluster version to ${command.clusterVersion}`
-    case 'record-untagged':
-      return 'record the use of untagged transactions'
     case 'load-script':
       return `load the script ${command.script.sum} as of epoch ${command.epoch}`
     case 'flush-scripts':

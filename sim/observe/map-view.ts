@@ -28,7 +28,6 @@ export function viewMap(map: ClusterMap): MapView {
     initialPartitionCount: map.initialPartitionCount,
     partitions: map.partitions,
     plan: map.plan,
-    hasUntaggedTransactions: map.hasUntaggedTransactions === true,
     admission: map.admission,
     tokens: map.tokens ?? [],
     nameOf: (member) => names.get(member),

@@ -134,24 +134,9 @@ export class AdminCommandRunner {
     }
     this.#world.events.after(PLAN_CHECK_EVERY_US, watch)
     const decided = this.settings.recordScale(partitions, through.name)
-    through.driver?.scale(partitions, { timeoutMs: TIMEOUT_MS, isConfirmed: true }, (failure) => {
+    through.driver?.scale(partitions, { timeoutMs: TIMEOUT_MS }, (failure) => {
       settle(command, failure, decided)
       if (failure === undefined) check(RETRY_US)
-    })
-  }
-
-  /**
-   * Makes the node `through` set `hasUntaggedTransactions` in the cluster map, as it would before its first transaction
-   * on keys without a common hash tag.
-   */
-  recordUntagged(through: VirtualNode): void {
-    const command = this.#recordCommand('record untagged transactions', through, (nodes) => {
-      const lacking = nodes.find(({ driver }) => driver?.status().partitioning.untaggedTransactions === false)
-      return lacking && `the map of ${lacking.name} does not have the flag`
-    })
-    through.driver?.recordUntagged({ timeoutMs: TIMEOUT_MS }, (outcome) => {
-      if (outcome === 'partitioned') command.response = outcome
-      else settle(command, outcome === 'open' ? undefined : outcome)
     })
   }
 

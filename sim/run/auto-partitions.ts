@@ -11,9 +11,9 @@ export function findGrowthViolation(nodes: readonly VirtualNode[], isEven: boole
   for (const { name, driver } of nodes) {
     const map = driver?.map()
     if (driver === undefined || map === undefined) return `${name} has no map`
-    const { auto, untaggedTransactions } = driver.status().partitioning
+    const { auto, advice = '' } = driver.status().partitioning
     const count = map.partitions.length
-    if (!auto || (untaggedTransactions && count === 1) || nodes.length <= (map.replicas ?? 0)) continue
+    if (!auto || advice.includes('recent writes') || nodes.length <= (map.replicas ?? 0)) continue
     if (count < Math.max(16, 2 * nodes.length) || map.plan?.state === 'running')
       return `${name} knows ${count} partitions for ${nodes.length} members, and the plan is ${map.plan?.state}`
     const placement = map.partitions.map(({ replicas }) => replicas)

@@ -183,16 +183,12 @@ export class SettingsChecker {
       lastPlan = newestPlan
     }
     const [map] = maps().sort((one, other) => other.epoch - one.epoch)
-    const hasUntagged = present().some(({ driver }) => driver?.status().partitioning.untaggedTransactions === true)
     return (
-      map &&
-      SETTINGS.map((setting) => this.#checkSetting(setting, map, hasUntagged)).find(
-        (violation) => violation !== undefined
-      )
+      map && SETTINGS.map((setting) => this.#checkSetting(setting, map)).find((violation) => violation !== undefined)
     )
   }
 
-  #checkSetting(setting: Setting, map: MapReport, hasUntagged: boolean): string | undefined {
+  #checkSetting(setting: Setting, map: MapReport): string | undefined {
     const all = this.#requests.filter((request) => request.setting === setting)
     // Even a rejected operator command may have taken effect. If its response was lost, it is retried, and the retry is
     // rejected if another command has begun a resharding since.
@@ -223,24 +219,11 @@ export class SettingsChecker {
         !requests.some((later) => later.beginUs > request.endUs && isCertain(later))
     )
     if (newest.some((request) => isFollowed(request, map))) return undefined
-    if (hasUntagged && map.partitions.length === 1 && newest.some((request) => this.#awaitsConfirmation(request)))
-      return undefined
     const found =
       setting === 'partitions'
         ? map.partitions.length
         : (map.replicas ?? JSON.stringify(map.partitions.map(({ replicas }) => replicas)))
     return `the cluster has ${setting} ${found}, but the newest request is ${newest.map(describe).join(', or ')}`
-  }
-
-  /**
-   * Whether an edit was postponed in a file that requests several partitions. A single partition with untagged
-   * transactions splits only after a confirmed command, and a file's edits are applied together.
-   */
-  #awaitsConfirmation({ node, wasPostponed }: Request): boolean {
-    const split = this.#requests.findLast(
-      (each) => each.node === node && each.before !== undefined && each.setting === 'partitions'
-    )
-    return wasPostponed === true && split?.wasPostponed === true && split.value !== '1'
   }
 
   #add(setting: Setting, value: string, before: string | undefined, node: string): Request {

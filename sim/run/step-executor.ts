@@ -497,12 +497,6 @@ export class StepExecutor {
         else this.#context.commands.cancelPlan(through)
         return
       }
-      case 'record-untagged': {
-        const [through] = names([action.through])
-        if (through?.driver === undefined) return
-        note(`record the use of untagged transactions through ${through.name}`, [through.name])
-        return this.#context.commands.recordUntagged(through)
-      }
       case 'invite':
       case 'cancel-invites':
       case 'add-token':

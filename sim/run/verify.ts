@@ -387,7 +387,7 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
     const through = world.running().find(({ name }) => !lost.has(name))
     if (world.nowMs >= requestAtMs && findViolation() === undefined && !isPresent()) {
       requestAtMs = world.nowMs + POLL_EVERY_MS
-      through?.driver?.scale(goal, { timeoutMs: POLL_EVERY_MS, isConfirmed: true }, (failure) => {
+      through?.driver?.scale(goal, { timeoutMs: POLL_EVERY_MS }, (failure) => {
         response = failure === undefined ? 'accepted' : JSON.stringify(failure)
       })
     }

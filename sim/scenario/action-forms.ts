@@ -225,7 +225,6 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
   }),
   rezone: form({ node, ...zoneFields }, 'node'),
   'cancel-plan': form({ through }, 'through'),
-  'record-untagged': form({ through }, 'through'),
   leave: form({ node, through }, 'node'),
   invite: form(
     { nodes: defaulted('nodes', selectors, []), ttlUs: defaulted('ttl', period, INVITE_TTL_US), through },

@@ -39,8 +39,6 @@ export type Action =
       readonly zone: string | undefined
       readonly preferredZone: string | undefined
     }
-  /** Through a node, records in the cluster map that clients use transactions on keys without a common hash tag. */
-  | { readonly do: 'record-untagged'; readonly through: NodeSelector }
   /** Through a node, an operator cancels the running plan (the change of the number of partitions). */
   | { readonly do: 'cancel-plan'; readonly through: NodeSelector }
   /**

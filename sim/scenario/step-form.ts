@@ -35,7 +35,6 @@ const MAP_COMMANDS = Object.keys({
   remove: 1,
   recover: 1,
   raise: 1,
-  'record-untagged': 1,
   scale: 1,
   cancel: 1,
   finish: 1,

@@ -20,7 +20,8 @@ export function buildOverview(gathered: Facts): Overview {
   const facts = withoutSeparatedMasters(gathered)
   const { status } = facts
   const state = facts.state && withoutFreshDoubts(facts.state, facts.overdue)
-  const own = { node: status.name, version: status.version, clusterName: status.clusterName }
+  const autoPartitions = facts.partitioning?.auto === true
+  const own = { node: status.name, version: status.version, clusterName: status.clusterName, autoPartitions }
   if (state === undefined) {
     return {
       ...own,
@@ -71,7 +72,7 @@ export function buildOverview(gathered: Facts): Overview {
     failureTolerance,
     ...(zones.reports.length === 0 ? {} : { zones: zones.reports }),
     ...(state.preferredZone === undefined ? {} : { preferredZone: state.preferredZone }),
-    ...(facts.autoPartitions && { autoPartitions: facts.autoPartitions }),
+    ...(facts.partitioning?.advice !== undefined && { placementAdvice: facts.partitioning.advice }),
     health: { ...health, summary: health.summary + moves.summary + partitioningSummary(facts) },
     members: membersOf(facts, state, partitions, moves),
     ...(state.withoutReplicas && { withoutReplicas: state.withoutReplicas }),
@@ -182,8 +183,8 @@ function* planFindings({ planWaitsFor }: Facts, { plan }: ClusterState): Iterabl
  * The health summary's text on when new members will get data, or why they get none. It is not a warning, because
  * members without data are normal in a deploy that starts a new node before it stops an old one.
  */
-const partitioningSummary = ({ autoPartitions }: Facts): string =>
-  autoPartitions?.advice === undefined ? '' : ` ${autoPartitions.advice.replace(/^the /, 'The ')}.`
+const partitioningSummary = ({ partitioning }: Facts): string =>
+  partitioning?.advice === undefined ? '' : ` ${partitioning.advice.replace(/^the /, 'The ')}.`
 
 export const isPlanActive = (plan: ClusterState['plan']): boolean =>
   plan?.state === 'running' || plan?.state === 'cancelling'

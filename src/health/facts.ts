@@ -1,5 +1,4 @@
-import type { ClusterState, StatusReport, SurveyedMember } from '../ports/index.js'
-import type { Overview } from './overview.js'
+import type { ClusterState, PartitioningReport, StatusReport, SurveyedMember } from '../ports/index.js'
 
 /**
  * A replica transfer counts as stalled if it has made no progress for this many ms. This is longer than the delay
@@ -53,8 +52,7 @@ export interface Facts {
     StatusReport,
     'name' | 'version' | 'clusterName' | 'ready' | 'reasons' | 'failureTolerance' | 'clusterVersion' | 'zones'
   >
-  /** Advice on when new members get data. Absent unless the number of partitions is set to `auto`. */
-  readonly autoPartitions?: Overview['autoPartitions']
+  readonly partitioning?: Pick<PartitioningReport, 'auto' | 'advice'>
   /** The cluster's state as this node sees it. Undefined if the node belongs to no cluster yet. */
   readonly state: ClusterState | undefined
   /**

@@ -83,10 +83,9 @@ export interface Overview {
   readonly zones?: readonly ZoneReport[]
   /** The zone in which the masters are kept. Absent if there is none. */
   readonly preferredZone?: string
-  /**
-   * Absent unless the number of partitions is `auto`. `advice` says when new members get data, or why they get none.
-   */
-  readonly autoPartitions?: { readonly advice: string | undefined }
+  readonly autoPartitions: boolean
+  /** When new members get data, or why they get none. */
+  readonly placementAdvice?: string
   readonly health: Health
   readonly members: readonly OverviewMember[]
   /**

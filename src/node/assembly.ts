@@ -23,8 +23,8 @@ import { MapSynchronizer } from './coordinator/map-synchronizer.js'
 import { ScriptReplicator } from './coordinator/script-replicator.js'
 import type { SeenChangeParts } from './coordinator/seen-changes.js'
 import { Rebalancer } from './coordinator/rebalancer.js'
+import { RecentWriteCounter } from './coordinator/untagged-writes.js'
 import { ReplicaDirectory } from './coordinator/replica-directory.js'
-import type { UntaggedTransactionGate } from './coordinator/untagged-transaction-gate.js'
 import type { SurveySource } from './status/survey.js'
 import { MemberSurveyor } from './status/survey.js'
 import { KeyJournal } from './replicas/state-machine/key-journal.js'
@@ -129,7 +129,6 @@ export class NodeParts implements StoreContext {
   readonly scrubber: Scrubber
   readonly scrubRuns: ScrubRunService
   readonly rebalancer: Rebalancer
-  readonly untagged: UntaggedTransactionGate
   readonly surveys: MemberSurveyor
   readonly activity: ActivitySurvey
   readonly watchUpdates: WatchUpdateForwarder
@@ -242,10 +241,10 @@ export class NodeParts implements StoreContext {
     this.scrubber = new Scrubber(this, this.calls, this.events)
     this.scrubRuns = new ScrubRunService(this, this.calls, this.scrubber)
     const verified = new ReplicaVerifier(this, this.scrubber)
-    this.rebalancer = new Rebalancer(this, this.calls, verified, rebalancerRandom, (isWanted, callback) =>
+    const writes = new RecentWriteCounter(this.meter, this.programHost.counts, tuning.splitAfterMs)
+    this.rebalancer = new Rebalancer(this, this.calls, verified, writes, rebalancerRandom, (isWanted, callback) =>
       this.surveys.request('liveness', turn.nowMs, ({ conditions }) => callback(conditions), isWanted)
     )
-    this.untagged = this.rebalancer.untagged
     this.surveys = new MemberSurveyor(this, this.calls, this.rebalancer.reports, turn)
     this.activity = new ActivitySurvey(this, this.calls, this.meter)
     this.watchUpdates = new WatchUpdateForwarder(this, this.calls, ports.onWatchUpdate)

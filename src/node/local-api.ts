@@ -88,9 +88,6 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     cancelPlan: ([options], callback, nowMs) => {
       this.parts.rebalancer.client.cancelPlan(options, nowMs, callback)
     },
-    recordUntagged: ([{ timeoutMs }], callback) => {
-      this.parts.untagged.open(timeoutMs, callback)
-    },
     changeTokens: ([change, options], callback) => {
       changeTokens(this.parts.changeParts, change, options, callback)
     },
@@ -258,7 +255,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
   }
 
   isSinglePartition(): boolean {
-    return this.parts.untagged.isSinglePartition || this.parts.cluster.map === undefined
+    return this.parts.cluster.isSinglePartition || this.parts.cluster.map === undefined
   }
 
   recoveryCount(): number {

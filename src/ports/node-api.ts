@@ -132,8 +132,6 @@ export interface StatusReport extends Counters {
 export interface PartitioningReport {
   /** Whether the cluster splits by itself as members join. */
   readonly auto: boolean
-  /** Whether transactions on keys without a common hash tag have ever been used. They stop automatic splits. */
-  readonly untaggedTransactions: boolean
   /**
    * The automatic split that follows if the present members stay, or undefined if there is none. `inMs` is undefined
    * until the coordinator has reported it, and 0 while the split waits for a member or for replicas that move.
@@ -529,8 +527,6 @@ export type MapChange = { readonly epoch: number } &
     | { readonly kind: 'recover'; readonly lost: readonly string[] }
     /** The cluster version rose. */
     | { readonly kind: 'raise'; readonly clusterVersion: number }
-    /** The first transaction on keys without a common hash tag was about to run. */
-    | { readonly kind: 'record-untagged' }
     /** A token was added or revoked. `token` is its name. */
     | { readonly kind: 'add-token' | 'revoke-token'; readonly token: string }
     | { readonly kind: 'add-invite' | 'load-script' | 'flush-scripts' }
@@ -557,11 +553,6 @@ export interface ChangeMemberOptions extends CallOptions {
    * the node stays a member.
    */
   readonly whileRunning?: boolean
-}
-
-export interface ScaleOptions extends CallOptions {
-  /** Whether the operator accepts that untagged transactions become slower. Without it, such a plan is rejected. */
-  readonly isConfirmed?: boolean
 }
 
 export type TokenChange =
@@ -647,17 +638,9 @@ export const CALLS = {
    * Begins a plan for this number of partitions, a power of two. Completes once the plan has begun, long before it is
    * completed. A number turns `auto` off, even if it is the present one.
    */
-  scale: change<[partitions: PartitionSetting, options: ScaleOptions]>({ permission: 'admin' }),
+  scale: change<[partitions: PartitionSetting, options: CallOptions]>({ permission: 'admin' }),
   /** Cancels the current plan and reverts what it has done. */
   cancelPlan: change<[options: CallOptions]>({ permission: 'admin' }),
-  /**
-   * Records in the cluster map that transactions on keys without a common hash tag are in use, as the first such
-   * transaction does. For restoring a backup. The response is `partitioned` if they cannot work in this cluster.
-   */
-  recordUntagged: call<[options: CallOptions], 'open' | 'partitioned' | KvErrorDetail>({
-    permission: 'admin',
-    rejection: (detail) => detail
-  }),
   /**
    * Adds or revokes a client's token. Completes like `changeMember`, and the other nodes follow as they get the map. A
    * revocation completes only once every partition has confirmed it, or else with `revocation_unconfirmed`.

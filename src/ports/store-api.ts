@@ -45,7 +45,7 @@ export interface StoreOptions extends CallOptions {
   readonly allowsFastPath?: boolean
   /**
    * Only for `transact`: the operations are separate commands of a pipeline, and the caller divides them after
-   * `keys_apart`. So they do not count as an untagged transaction, which would keep the cluster from splitting.
+   * `keys_apart`. So they never need two-phase commit.
    */
   readonly isDivisible?: boolean
   /**
@@ -140,11 +140,6 @@ export interface ProgramRequest extends Pick<
    * transaction coordinator.
    */
   readonly hasUntaggedKeys?: boolean
-  /**
-   * Set if all steps with different tags are commands such as `MSET` outside `MULTI`, and have `allowsAnyKey`. Those do
-   * not count as untagged transactions, which would keep the cluster from splitting.
-   */
-  readonly isDivisible?: boolean
   /**
    * If set, a script that needs the transaction coordinator stops at its undeclared key instead, so that the caller can
    * first complete its earlier commands.

@@ -369,7 +369,7 @@ suite('gokeydb scale and automatic partitions', ({ test }) => {
   const AUTO: Plan = { ...NONE, auto: true }
 
   test('a plan that slows untagged transactions needs --yes, or a yes at the prompt', async () => {
-    const CONFIRMED = ['POST /v1/cluster/scale?partitions=8&confirm=true']
+    const CONFIRMED = ['POST /v1/cluster/scale?partitions=8']
     for (const [flag, reply, expected, lastLine] of [
       [{}, undefined, [], 'failed: nothing was changed; to scale anyway, add --yes'],
       [{}, false, [], 'failed: nothing was changed'],

@@ -48,8 +48,7 @@ export async function waitUntilReady(world: World, name: string, limitMs = 20_00
 export async function requestScaling(
   world: World,
   at: string,
-  what: PartitionSetting | 'cancel',
-  { isConfirmed = false } = {}
+  what: PartitionSetting | 'cancel'
 ): Promise<KvErrorDetail | undefined> {
   let responded = false
   let failure: KvErrorDetail | undefined
@@ -59,7 +58,7 @@ export async function requestScaling(
   }
   const driver = world.node(at).driver
   if (what === 'cancel') driver?.cancelPlan({ timeoutMs: 10_000 }, respond)
-  else driver?.scale(what, { timeoutMs: 10_000, isConfirmed }, respond)
+  else driver?.scale(what, { timeoutMs: 10_000 }, respond)
   expect.ok(await world.until(() => responded, 15_000), 'there is a response')
   return failure
 }

@@ -695,7 +695,7 @@ export const clusterMap: fc.Arbitrary<ClusterMap> = mapMembers.chain((members) =
       ...rest,
       ...shared,
       ...(clusterVersion > 1 ? { clusterVersion } : {}),
-      ...(clusterVersion > 2 ? { hasUntaggedTransactions: true as const, hasAutoPartitions: true as const } : {}),
+      ...(clusterVersion > 2 ? { hasAutoPartitions: true as const } : {}),
       ...(clusterVersion > 2
         ? { scripts: [{ sum: 'a'.repeat(40), deflated: Uint8Array.of(3, 0) }], scriptsFlushedEpoch: rest.epoch }
         : {}),
@@ -738,7 +738,6 @@ export const mapCommand: fc.Arbitrary<MapCommand> = fc.oneof(
     {
       kind: fc.constant('scale' as const),
       partitionCount: fc.oneof(partitionCount, fc.constant('auto' as const)),
-      isConfirmed: fc.constant(true as const),
       stepCount: count,
       sizeBytes: count,
       placement: fc.option(placement, { nil: undefined }),
@@ -756,7 +755,6 @@ export const mapCommand: fc.Arbitrary<MapCommand> = fc.oneof(
     { requiredKeys: ['kind', 'epoch', 'reason'] }
   ),
   fc.record({ kind: fc.constant('raise' as const), clusterVersion: count, epoch }),
-  fc.record({ kind: fc.constant('record-untagged' as const) }),
   fc.record({
     kind: fc.constant('load-script' as const),
     script: fc.record({ sum: fc.stringMatching(/^[0-9a-f]{40}$/), deflated: fc.uint8Array() }),
@@ -1071,11 +1069,15 @@ const rpcMessage: fc.Arbitrary<RpcMessage> = fc.oneof(
     { requiredKeys: ['kind', 'id', 'command'] }
   ),
   fc.record({ kind: fc.constant('change-reply' as const), id: count, outcome: changeOutcome }),
-  fc.record({
-    kind: fc.constant('plan-request' as const),
-    id: count,
-    partitionCount: fc.option(partitionCount, { nil: undefined })
-  }),
+  fc.record(
+    {
+      kind: fc.constant('plan-request' as const),
+      id: count,
+      partitionCount: fc.option(partitionCount, { nil: undefined }),
+      writes: fc.record({ count, untaggedCount: count, isDiskFilling: fc.boolean() })
+    },
+    { requiredKeys: ['kind', 'id', 'partitionCount'] }
+  ),
   fc.record({ kind: fc.constant('stop-request' as const), id: count, generation }),
   fc.record({
     kind: fc.constant('stop-reply' as const),

@@ -117,21 +117,17 @@ export const program: fc.Arbitrary<Program> = record(
       fc
         .boolean()
         .chain((isTransaction) =>
-          record(
-            {
-              commands: isTransaction ? few(words) : fc.tuple(words),
-              isTransaction: constant(isTransaction),
-              checks: few(
-                fc
-                  .tuple(check, maybe(fc.nat()))
-                  .map(([each, since]) => (since === undefined ? each : { ...each, since: toRevision(since) }))
-              ),
-              tag: maybe(text),
-              originReplies: few(record({ command: words, reply: text, scope: maybe(scope) })),
-              allowsAnyKey: fc.boolean()
-            },
-            'allowsAnyKey'
-          )
+          record({
+            commands: isTransaction ? few(words) : fc.tuple(words),
+            isTransaction: constant(isTransaction),
+            checks: few(
+              fc
+                .tuple(check, maybe(fc.nat()))
+                .map(([each, since]) => (since === undefined ? each : { ...each, since: toRevision(since) }))
+            ),
+            tag: maybe(text),
+            originReplies: few(record({ command: words, reply: text, scope: maybe(scope) }))
+          })
         )
     ),
     scripts: few(record({ sum: text, text: maybe(text) })),

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { INVARIANT_NAMES } from '../../sim/invariants/index.js'
 import { peerOf } from '../../sim/world/identities.js'
 import { toEpoch, toMemberId, toPartitionId } from '../../src/base/index.js'
-import type { ClusterMap, ScalePlan } from '../../protocols/cluster/index.js'
+import type { ScalePlan } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
 import {
   append,
@@ -281,7 +281,7 @@ suite('the invariants of access', ({ test }) => {
 
 suite('the invariants of automatic plans', ({ test }) => {
   const shape = (partitionCount: number) => ({ partitionCount, replicaCount: 3, groups: [] })
-  const withPlan = (epoch: number, change: Partial<ScalePlan>, more: Partial<ClusterMap> = {}) =>
+  const withPlan = (epoch: number, change: Partial<ScalePlan>) =>
     map(NAMES, {
       epoch: toEpoch(epoch),
       plan: {
@@ -294,18 +294,8 @@ suite('the invariants of automatic plans', ({ test }) => {
         reason: '',
         isAutomatic: true,
         ...change
-      },
-      ...more
+      }
     })
-
-  test('the flag of untagged transactions may only follow a plan that an operator has cancelled', () => {
-    const script = new ScriptedCluster()
-    const flag = { hasUntaggedTransactions: true } as const
-    script.write('node1', withPlan(4, { state: 'cancelling', cancelledByOperator: true }, flag))
-    expectViolations(script)
-    script.write('node2', withPlan(3, {}, flag))
-    expectViolations(script, 'auto-spares-untagged')
-  })
 
   test('the coordinator may not revert one', () => {
     const script = new ScriptedCluster()

@@ -211,7 +211,6 @@ function actionOf(sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
       groups: maybe(fc.constant([['node1']]))
     }),
     fc.record({ do: fc.constant('cancel-plan'), through: node }),
-    fc.record({ do: fc.constant('record-untagged'), through: node }),
     fc.record({ do: fc.constant('copy'), node, from: fc.constant(undefined) }),
     fc.record({ do: fc.constant('leave'), node, through: node }),
     fc.record({ do: fc.constant('invite'), nodes: fc.array(node, { maxLength: 3 }), ttlUs: periodUs, through: node }),

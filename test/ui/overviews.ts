@@ -45,6 +45,7 @@ export function healthy(nodeCount: number, partitionCount: number): OverviewJson
     clusterName: 'made-up',
     epoch: 1,
     failureTolerance: 1,
+    autoPartitions: false,
     health,
     members,
     partitions,

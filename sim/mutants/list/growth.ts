@@ -2,24 +2,35 @@ import type { Mutant } from '../mutant.js'
 
 const PLAN_COMMANDS = 'src/core/cluster-map/plan-commands.ts'
 /**
- * The test of the rules that need no faults. Scenarios cannot express their cases: a node's flags, an unconfirmed
- * command, or an operator who returns to `auto`.
+ * The test of the rules that need no faults. Scenarios cannot express their cases: a node's flags, or an operator who
+ * returns to `auto`.
  */
 const RULES_TEST = 'test/core/cluster-map/auto-partitions.test.ts'
 const growth = { area: 'scaling', scenarioKind: 'growth', seedsMax: 50 } as const
 const rule = { area: 'scaling', testFile: RULES_TEST, seedsMax: 0 } as const
+const untagged = {
+  ...rule,
+  testFile: 'test/node/coordinator/auto-partitions.test.ts',
+  file: 'src/node/coordinator/untagged-writes.ts'
+} as const
 
 /** Bugs in `partitions: auto`, with which a cluster splits by itself as members join. */
 export const growthMutants: readonly Mutant[] = [
   {
-    ...growth,
+    ...untagged,
     id: 'auto-split-ignores-untagged',
-    about: 'A cluster splits by itself although untagged transactions are in use.',
-    breaks: 'no automatic plan splits under untagged transactions',
-    file: 'src/core/cluster-map/auto-partitions.ts',
-    find: 'map.partitions.length === 1 && partitionCount > 1',
-    replace: 'map.partitions.length === 1 && partitionCount < 1',
-    scenario: 'auto-untagged-first'
+    about: 'A cluster splits by itself although most writes are untagged transactions.',
+    breaks: 'many untagged writes postpone the automatic split',
+    find: 'map.partitions.length === 1 &&',
+    replace: 'map.partitions.length === 0 &&'
+  },
+  {
+    ...untagged,
+    id: 'untagged-writes-fill-the-disks',
+    about: 'Untagged writes postpone the split although the disks are filling.',
+    breaks: 'a new member gets its share before the disks are full',
+    find: '({ isDiskFilling }) => isDiskFilling',
+    replace: '() => false'
   },
   {
     ...growth,

@@ -43,7 +43,7 @@ export const twoPhaseDirectedMutants: readonly Mutant[] = [
     file: 'src/node/operations/transact.ts',
     find: 'callback(done) : onResult(done.result, 0)',
     replace:
-      '(node.untagged.isSinglePartition ? callback(done) : coordinate(node, transaction, given, callback)) : onResult(done.result, 0)'
+      '(node.cluster.isSinglePartition ? callback(done) : coordinate(node, transaction, given, callback)) : onResult(done.result, 0)'
   },
   {
     ...ONCE,
@@ -52,7 +52,7 @@ export const twoPhaseDirectedMutants: readonly Mutant[] = [
     file: 'src/node/operations/programs/program-dispatcher.ts',
     find: "if (response.kind === 'failed' || response.stop?.kind !== 'key') return",
     replace: lines(
-      "if (response.kind === 'failed' && !node.untagged.isSinglePartition) return this.#coordinate(request, options, callback, ticket)",
+      "if (response.kind === 'failed' && !node.cluster.isSinglePartition) return this.#coordinate(request, options, callback, ticket)",
       "if (response.kind === 'failed' || response.stop?.kind !== 'key') return"
     )
   },

@@ -84,12 +84,8 @@ export const withMark = (name: string, steps: readonly ProgramStep[]): ProgramSt
   ...steps
 ]
 
-/**
- * Whether a step names a key whose hash tag differs from the step's `tag`. Always false for a command that may be split
- * by key (`allowsAnyKey`), such as `MSET`.
- */
-const hasUntaggedKeys = ({ commands, checks, tag, allowsAnyKey }: ProgramStep): boolean =>
-  allowsAnyKey !== true &&
+/** Whether a step names a key whose hash tag differs from the step's `tag`. */
+const hasUntaggedKeys = ({ commands, checks, tag }: ProgramStep): boolean =>
   [...checks.map(({ key }) => textOf(key)), ...commands.flatMap(keysOfCommand)].some((key) => tagIn(key) !== tag)
 
 export const requestOf = (space: Space, steps: readonly ProgramStep[], isRead: boolean): SentProgram => ({
@@ -473,7 +469,7 @@ export class CollectionWorkload extends SimulatedClient {
     const words = isRead
       ? [this.pick(['mget', 'exists']), ...keys, this.pick(NAMES)]
       : ['mset', ...keys.flatMap((key) => [key, this.#element('')])]
-    return { ...stepOf(UNTAGGED_SPACE, [words]), allowsAnyKey: true }
+    return stepOf(UNTAGGED_SPACE, [words])
   }
 
   /**

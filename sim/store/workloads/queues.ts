@@ -1,7 +1,5 @@
 /** The workload `queues`: workers block on a queue of jobs, and no client times out. */
-import { decodeClusterMap } from '../../../protocols/cluster/index.js'
 import type { Words } from '../../../protocols/kv/index.js'
-import { mapKey, verifiedPayload } from '../../../src/core/disk-format/index.js'
 import { AVAILABLE_BYTES } from '../../disk/virtual-disk.js'
 import { calmLink } from '../../network/link-options.js'
 import type { Action, Scenario } from '../../scenario/index.js'
@@ -48,18 +46,11 @@ const SILENCE_MS = 1500
 /** Nodes learn of each other's free space within this many virtual ms. */
 const NOTICE_MS = 1500
 
-/** Whether the cluster map on a node's disk records the use of untagged transactions. */
-function hasUntaggedFlag({ disk }: VirtualNode): boolean {
-  const record = disk.get(mapKey())
-  return record !== undefined && decodeClusterMap(verifiedPayload(mapKey(), record)).hasUntaggedTransactions === true
-}
-
 export class QueueWorkload extends SimulatedClient {
   /**
    * The blocking pops (such as `BLPOP`) that were sent, oldest first. Pops that may be delayed on their way are left
-   * out: those sent through members without replicas, which the simulation pauses and isolates; those sent through a
-   * node that does not know the master of one of its replicas (as in an election or just after its start); and those
-   * with untagged keys that wait for the cluster map to record their use.
+   * out: those sent through members without replicas, which the simulation pauses and isolates, and those sent
+   * through a node that does not know the master of one of its replicas (as in an election or just after its start).
    */
   readonly pops: ProgramCall[] = []
   readonly isOrderly: boolean
@@ -188,8 +179,7 @@ export class QueueWorkload extends SimulatedClient {
     })
     this.#arrivedUs = call.calledUs
     const knowsMasters = node.driver?.partitions().every(({ master }) => master !== undefined) === true
-    const mayWaitForMap = this.isOrderly && request.hasUntaggedKeys === true && !hasUntaggedFlag(node)
-    if (knowsMasters && !mayWaitForMap && !world.withoutReplicas.has(node)) this.pops.push(call)
+    if (knowsMasters && !world.withoutReplicas.has(node)) this.pops.push(call)
     this.#blocked.set(call, cancel)
   }
 

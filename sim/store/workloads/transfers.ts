@@ -139,7 +139,7 @@ export class TransferWorkload extends SimulatedClient {
     const gets = keys.map((key) => ['get', key])
     const step =
       kind === 'mget'
-        ? { ...stepOf(UNTAGGED_SPACE, [['mget', ...keys]]), allowsAnyKey: true }
+        ? stepOf(UNTAGGED_SPACE, [['mget', ...keys]])
         : stepOf(UNTAGGED_SPACE, kind === 'multi' ? gets : [packScript(gets, true)], kind === 'multi')
     // Reads need no mark. As a first step, a script moves to the coordinator when it reaches an undeclared key.
     const request = requestOf(UNTAGGED_SPACE, [step], true)

@@ -184,8 +184,7 @@ class ScalePlanRunner {
       const preview = await this.#plan(`?partitions=${partitions}`)
       this.#io.say(formatSummary(preview))
       if (preview.warning) await this.#confirm(preview.warning, isConfirmed)
-      const query = `partitions=${partitions}${isConfirmed || preview.warning ? '&confirm=true' : ''}`
-      await this.#change(`scale?${query}`, (plan) => plan.state === 'running' && isRequested(plan))
+      await this.#change(`scale?partitions=${partitions}`, (plan) => plan.state === 'running' && isRequested(plan))
     }
     const end = await this.#watch(before, isRequested)
     if (end.state !== 'done' || !isRequested(end)) throw new Error(formatHeadline(end))

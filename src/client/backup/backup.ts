@@ -334,23 +334,14 @@ async function write(
         if ((await readRestoreMark(cluster)) !== undefined) throw incompleteRestoreError()
       },
       visit: async (exported, { live, saved }) => {
-        const { partition, first, last, index, revision, timeMs, untaggedTransactions } = exported
+        const { partition, first, last, index, revision, timeMs } = exported
         if (!isPointInTime && !isResumed) await checkIndependent(cluster, exported, surveyed)
         const [tally, doneCount] = [new KeyDigest(), sum('keys')]
         const count = (page: Buffer): void => {
           tally.add(page, countKeys(page))
           observer.progress('saving', doneCount + tally.count, surveyed.keyCount, 'keys')
         }
-        await writer.begin({
-          partition,
-          first,
-          last,
-          index,
-          revision,
-          timeMs,
-          ...(untaggedTransactions === true && { untaggedTransactions }),
-          ...(isResumed && { resumed: true })
-        })
+        await writer.begin({ partition, first, last, index, revision, timeMs, ...(isResumed && { resumed: true }) })
         let records = 0
         const found = withLostNoted(live)
         if (chain.length === 0) {

@@ -233,13 +233,3 @@ export async function readRestoreMark(cluster: Cluster): Promise<string | undefi
   })
   return mark.status === 404 ? undefined : Buffer.from(mark.body).toString()
 }
-
-/**
- * Tells the cluster that clients use transactions on keys without a common hash tag. Those are fastest in one partition,
- * so the cluster then does not split by itself.
- * @returns false if the cluster already has several partitions
- */
-export async function recordUntagged(cluster: Cluster): Promise<boolean> {
-  const { body } = await cluster.request({ method: 'POST', path: '/v1/cluster/untagged', effect: 'repeatable' })
-  return parseObject(body)?.['recorded'] === true
-}

@@ -43,8 +43,6 @@ export interface SectionBegin {
   readonly index: number
   readonly revision: number
   readonly timeMs: number
-  /** True if this was the only partition, and clients had used transactions on keys without a common hash tag. */
-  readonly untaggedTransactions?: boolean
   /** True if `--resume` has added this section to those of an earlier attempt. */
   readonly resumed?: boolean
 }

@@ -6,7 +6,7 @@ import { BlockWriter } from './block-writer.js'
 import type { BlockTotals, BlockWriterOptions } from './block-writer.js'
 import { openChain, readChainPages, resumedWarning } from './chain.js'
 import type { Chain } from './chain.js'
-import { isMark, recordUntagged, RESTORE_MARK, survey } from './cluster.js'
+import { isMark, RESTORE_MARK, survey } from './cluster.js'
 import type { Cluster, KeySelection, Survey } from './cluster.js'
 import { BackupError } from './errors.js'
 import type { BackupFileManager } from './backup-file-manager.js'
@@ -21,9 +21,6 @@ import { walk } from './walk.js'
 
 /** Maximum number of rejected keys to remember, so that the verification after a restore can skip them. */
 const REJECTED_COUNT_MAX = 10_000
-
-const UNTAGGED_NOTE =
-  'warning: the clients of this backup used transactions on keys without a common hash tag, which are slower across the partitions of this cluster; "gokeydb scale 1" avoids that'
 
 export interface RestoreRequest {
   /** A full backup, then incremental ones. `-` is stdin. */
@@ -87,10 +84,6 @@ export async function restore(
       `${what}; nothing was changed. With --replace, all keys of all databases are overwritten or deleted. With --missing, --prefix or --database, only missing keys are restored`
     )
   }
-  // If the backed-up cluster used transactions without a common hash tag, which are fastest in one partition, tell this
-  // cluster first. Otherwise it could split by itself during a long restore.
-  if (chain.at(-1)!.sections[0]?.untaggedTransactions === true && !(await recordUntagged(cluster)))
-    observer.note(UNTAGGED_NOTE)
   const text = `the restore of ${chain.at(-1)!.name} that began at ${timeText(found.timeMs)}`
   const { sizeBytes, keyCount: fullCount, recordCount } = chain[0]!
   const { keyCount, lost } = chain.at(-1)!

@@ -23,23 +23,10 @@ export function autoPartitionCount(memberCount: number, replicaCount: number): n
 }
 
 /**
- * Whether changing to `partitionCount` would split the cluster's only partition while clients use untagged
- * transactions. Those would then need two-phase commit.
- */
-export const slowsUntaggedTransactions = (map: ClusterMap, partitionCount: number): boolean =>
-  map.hasUntaggedTransactions === true && map.partitions.length === 1 && partitionCount > 1
-
-/**
  * The partition count to which a cluster of `memberCount` members splits automatically. Undefined if no split is due.
  */
 export function autoSplitTarget(map: ClusterMap, memberCount: number): number | undefined {
   if (map.hasAutoPartitions !== true) return undefined
   const count = autoPartitionCount(memberCount, map.replicaCount)
-  return count > map.partitions.length && !slowsUntaggedTransactions(map, count) ? count : undefined
+  return count > map.partitions.length ? count : undefined
 }
-
-/** What untagged transactions do with several partitions, as the predicate of a sentence for operators. */
-export const UNTAGGED_COST_TEXT = 'are slower and depend on partition 0'
-
-/** What an operator confirms before a cluster with untagged transactions gets several partitions. */
-export const UNTAGGED_WARNING = `clients have used transactions, scripts or multi-key commands on keys without a common hash tag; with several partitions these ${UNTAGGED_COST_TEXT}, other requests wait for the keys that they lock (also for as long as partition 0 is unavailable), and pipelines keep only part of their order (docs/how-to/transactions.md)`

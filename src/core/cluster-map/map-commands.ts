@@ -34,7 +34,6 @@ import { applyCancel, applyFinish, applyScale } from './plan-commands.js'
 import { applyDecision, applyMerged, applySeal, applySplit, isMerging } from './slice-commands.js'
 import { applyScriptCommand } from './script-commands.js'
 import { applyAddToken, applyRevokeToken } from './token-commands.js'
-import { applyRecordUntagged } from './untagged-transactions.js'
 import { applyZone } from './zones.js'
 
 const NAME_LENGTH_MAX = 64
@@ -90,8 +89,6 @@ export function applyMapCommand(map: ClusterMap, command: MapCommand): MapStep {
       return applyRecover(map, command)
     case 'raise':
       return applyRaise(map, command.clusterVersion, command.epoch)
-    case 'record-untagged':
-      return applyRecordUntagged(map)
     case 'load-script':
     case 'flush-scripts':
       return applyScriptCommand(map, command)

@@ -9,7 +9,6 @@ import type {
   MapMember,
   ScalePlan
 } from '../../../protocols/cluster/index.js'
-import { slowsUntaggedTransactions, UNTAGGED_WARNING } from './auto-partitions.js'
 import { isSameList } from './group-roles.js'
 import { memberByName } from './lookup.js'
 import { changed, reject, unchanged } from './map-step.js'
@@ -97,14 +96,6 @@ function beginPlan(map: ClusterMap, command: Scale): MapStep {
   }
   if (isSameShape(from, shape))
     return members.length === map.members.length ? unchanged(map) : changed(map, { members, memberIdMax })
-  // A split that slows transactions without a common hash tag needs an operator's confirmation. Check this at apply
-  // time, because their first use may have been recorded after this command was proposed.
-  if (slowsUntaggedTransactions(map, partitionCount) && command.isConfirmed !== true)
-    return reject(
-      map,
-      'outdated',
-      `${UNTAGGED_WARNING}; to scale anyway, run "gokeydb scale ${partitionCount} --yes", or add confirm=true to the request`
-    )
   const replicaCount = shape.replicaCount
   const holders = members.filter(({ leaving }) => !leaving).length
   if (replicaCount > holders && replicaCount !== map.replicaCount)
@@ -174,16 +165,12 @@ export function applyCancel(
     return map.plan?.state === 'cancelled' ? unchanged(map) : reject(map, 'outdated', 'no such plan runs')
   }
   if (plan.state === 'cancelling') return unchanged(map)
-  // If the cancelled plan has already merged down to one partition, and clients use transactions without a common hash
-  // tag, keep that one partition. Splitting it again would slow down those transactions.
-  const from = slowsUntaggedTransactions(map, plan.from.partitionCount)
-    ? { ...plan.from, partitionCount: 1 }
-    : plan.from
+  const { from } = plan
   // Cancelling an automatic split turns `partitions: auto` off. Otherwise the split would restart at once.
   const keepsAuto = map.hasAutoPartitions === true && plan.isAutomatic !== true && from.replicaCount !== PLACED_BY_FILE
   return changed(withAuto(map, keepsAuto), {
     replicaCount: from.replicaCount,
-    plan: { ...plan, from, state: 'cancelling', reason, ...(byOperator === true ? { cancelledByOperator: true } : {}) }
+    plan: { ...plan, state: 'cancelling', reason, ...(byOperator === true ? { cancelledByOperator: true } : {}) }
   })
 }
 

@@ -29,7 +29,6 @@ import {
 } from './errors.js'
 import { encodeReply, errorReply, isError, NO_ARRAY } from './reply.js'
 import type { Reply } from './reply.js'
-import { ANY_TAG } from './storage/keyspace.js'
 import type { Keyspace, StepCost } from './storage/keyspace.js'
 import { COST } from './work-meter.js'
 
@@ -178,7 +177,7 @@ export function runProgram(
       commands: PROGRAM_COMMANDS,
       run: runCommand
     }
-    keys.beginStep(step.allowsAnyKey === true && keys.isComplete ? ANY_TAG : step.tag)
+    keys.beginStep(step.tag)
     work.beginStep(conditions.stepWorkMax)
     try {
       const reply = encodeReply(runStep(context), protocol)
@@ -199,6 +198,7 @@ export function runProgram(
       }
       bytes += writtenBytes - keys.rewrittenBytes + checkedOutputBytes(reply, context, writtenBytes, conditions)
       keys.keepStep()
+      if (keys.isStepUntagged && writtenBytes > 0 && host.counts !== undefined) host.counts.untaggedWrites++
       replies.push(reply)
       for (const message of context.messages) messages.push(message)
     } catch (error) {

@@ -146,6 +146,10 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     return this.mapStore.map
   }
 
+  get isSinglePartition(): boolean {
+    return this.map?.partitions.length === 1
+  }
+
   /**
    * Whether this node's cluster map may be outdated: a peer that the map does not list has recently claimed to have a
    * newer one, while most of the map's voters were absent (`map-trust.ts`).

@@ -109,7 +109,6 @@ export function mapChange(epoch: Epoch, command: MapCommand, nameOf: NameOf): Ma
     case 'revoke-token':
       return { epoch, kind: command.kind, token: command.name }
     case 'add-invite':
-    case 'record-untagged':
     case 'load-script':
     case 'flush-scripts':
       return { epoch, kind: command.kind }

@@ -10,6 +10,8 @@ export interface ClusterView {
   readonly clusterId: ClusterId | undefined
   /** The newest map that this node knows, which may not be durable yet. Undefined if it knows none. */
   readonly map: ClusterMap | undefined
+  /** Whether the map has one partition, so that transactions may span its buckets. */
+  readonly isSinglePartition: boolean
   /** The map's version number, or 0 if there is no map. */
   readonly epoch: Epoch
   /** This node's member id in the map; undefined until the node is admitted to the cluster. */

@@ -1,15 +1,18 @@
 import type { Generation, MemberId } from '../../base/index.js'
 import { autoSplitTarget, stayingMembers } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import type { RpcReply } from '../calls/rpc-dispatcher.js'
 import type { AvailabilityTracker } from '../peers/availability-tracker.js'
 import type { MemberHealth } from '../peers/member-health.js'
 import type { MasterReportStore } from './master-report-store.js'
+import { UntaggedShare } from './untagged-writes.js'
 
 /**
  * Decides when a cluster with `partitions: auto` splits (`SCALING.md`, "Automatic partitions"). It runs on the
  * coordinator, and counts only members that this node has seen running for `splitAfterMs` while it was the coordinator.
  */
 export class AutoSplitPlanner {
+  readonly untagged = new UntaggedShare()
   readonly #health: MemberHealth
   readonly #availability: AvailabilityTracker
   readonly #reports: MasterReportStore
@@ -53,16 +56,19 @@ export class AutoSplitPlanner {
   dueCount(map: ClusterMap, nowMs: number): number | undefined {
     const steady = [...this.#present.values()].filter(({ sinceMs }) => nowMs - sinceMs >= this.#splitAfterMs)
     const count = autoSplitTarget(map, steady.length)
-    return count !== undefined && this.#isAtRest(map, nowMs) ? count : undefined
+    const isDue = count !== undefined && !this.untagged.postponesSplit(map, nowMs) && this.#isAtRest(map, nowMs)
+    return isDue ? count : undefined
   }
 
-  /** The ms until enough members have been present long enough for a split. Undefined if too few are present. */
-  splitInMs(map: ClusterMap, nowMs: number): number | undefined {
+  /** The ms until the next split, or that untagged writes postpone it. Empty with too few members. */
+  forecast(map: ClusterMap, nowMs: number): Pick<RpcReply<'plan'>, 'splitInMs' | 'isSplitPostponed'> {
     const sinceMs = [...this.#present.values()]
       .map((member) => member.sinceMs)
       .sort((a, b) => a - b)
       .find((_, index) => autoSplitTarget(map, index + 1) !== undefined)
-    return sinceMs === undefined ? undefined : Math.max(0, Math.ceil(sinceMs + this.#splitAfterMs - nowMs))
+    if (sinceMs === undefined) return {}
+    if (this.untagged.postponesSplit(map, nowMs)) return { isSplitPostponed: true }
+    return { splitInMs: Math.max(0, Math.ceil(sinceMs + this.#splitAfterMs - nowMs)) }
   }
 
   /** Whether no replica is moving, and all members that are expected back are up. If not, a deploy may be running. */

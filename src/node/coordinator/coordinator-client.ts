@@ -2,7 +2,7 @@ import { assert, memoize, validatePartitionCount, SYSTEM_PARTITION } from '../..
 import type { Generation, KvErrorDetail, PartitionSetting } from '../../base/index.js'
 import { memberById } from '../../core/cluster-map/index.js'
 import type { MapCommand, MapMember } from '../../../protocols/cluster/index.js'
-import type { CallOptions, ChangeCallback, ChangeMemberOptions, PlanCallback, ScaleOptions } from '../../ports/index.js'
+import type { CallOptions, ChangeCallback, ChangeMemberOptions, PlanCallback } from '../../ports/index.js'
 import type { RpcReply } from '../calls/rpc-dispatcher.js'
 import type { CoordinatorRpc } from '../calls/coordinator-rpc.js'
 import type { JoinRequest } from '../cluster/admission.js'
@@ -140,13 +140,12 @@ export class CoordinatorClient {
   }
 
   /** Requests another number of partitions. */
-  scale(partitionCount: PartitionSetting, options: ScaleOptions, nowMs: number, callback: ChangeCallback): void {
-    const confirmation = options.isConfirmed === true ? { isConfirmed: true as const } : {}
+  scale(partitionCount: PartitionSetting, options: CallOptions, nowMs: number, callback: ChangeCallback): void {
     const error = partitionCount === 'auto' ? undefined : validatePartitionCount(partitionCount)
     if (error !== undefined) callback({ code: 'bad_request', field: 'partitions', reason: error })
     else
       this.change(
-        { kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0, ...confirmation },
+        { kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0 },
         options,
         nowMs,
         callback

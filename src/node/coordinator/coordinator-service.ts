@@ -185,12 +185,13 @@ export class CoordinatorService {
     if (map === undefined || plan === undefined) return undefined
     const view = this.#toleranceView(map, nowMs)
     const neededZones = zoneTolerance(view, () => 'all').flatMap(({ name, mayFail }) => (mayFail === true ? [] : name))
-    const splitInMs = this.#coordinator.autoSplits.splitInMs(map, nowMs)
+    const { autoSplits } = this.#coordinator
+    const slowsWrites = (partitionCount ?? 1) > 1 && autoSplits.untagged.isHigh(map, nowMs)
     return {
-      plan,
+      plan: slowsWrites ? { ...plan, needsConfirmation: true } : plan,
       tolerance: failureTolerance(view) ?? 0,
       ...(neededZones.length === 0 ? {} : { neededZones }),
-      ...(splitInMs === undefined ? {} : { splitInMs })
+      ...autoSplits.forecast(map, nowMs)
     }
   }
 

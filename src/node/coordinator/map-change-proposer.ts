@@ -41,7 +41,6 @@ const REQUESTABLE: ReadonlyArray<MapCommand['kind']> = [
   'add-invite',
   'cancel-invites',
   'revoke-node',
-  'record-untagged',
   ...URGENT
 ]
 

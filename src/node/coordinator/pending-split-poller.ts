@@ -3,6 +3,8 @@ import type { ClusterMap, MapMember } from '../../../protocols/cluster/index.js'
 import type { CoordinatorRpc } from '../calls/coordinator-rpc.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { MemberHealth } from '../peers/member-health.js'
+import { UNTAGGED_COUNT_MIN } from './untagged-writes.js'
+import type { RecentWriteCounter } from './untagged-writes.js'
 
 /** The shortest interval between two polls, in ms. */
 const POLL_EVERY_MS_MIN = 2000
@@ -18,24 +20,28 @@ export const pendingSplitCount = (map: ClusterMap, health: MemberHealth): number
   runningPlan(map) === undefined ? autoSplitTarget(map, countedMembers(map, health).length) : undefined
 
 /**
- * Polls the coordinator for the time of a pending automatic split, for this node's status. Only the coordinator has the
- * timers. Nothing is sent while no split is pending.
+ * Reports this node's recent writes to the coordinator, and learns from it when a pending automatic split is due.
+ * Nothing is sent unless a split is pending, or an operator would have to be warned of one.
  */
 export class PendingSplitPoller {
   readonly #node: ClusterContext
   readonly #rpc: CoordinatorRpc<'plan'>
+  readonly #writes: RecentWriteCounter
   #map: ClusterMap | undefined
+  #maySplit = false
   #pollAtMs = Infinity
-  #splitAtMs: number | undefined
+  /** When the pending split is due, according to the coordinator. */
+  #splitAtMs: number | 'postponed' | undefined
 
-  constructor(node: ClusterContext, rpc: CoordinatorRpc<'plan'>) {
+  constructor(node: ClusterContext, rpc: CoordinatorRpc<'plan'>, writes: RecentWriteCounter) {
     this.#node = node
     this.#rpc = rpc
+    this.#writes = writes
   }
 
-  /** The time until the pending split is due, in ms, or undefined if the coordinator has not reported one. */
-  splitInMs(nowMs: number): number | undefined {
-    return this.#splitAtMs === undefined ? undefined : Math.max(0, Math.round(this.#splitAtMs - nowMs))
+  /** The ms until the pending split is due, unless untagged writes postpone it. Undefined if none was reported. */
+  splitInMs(nowMs: number): number | 'postponed' | undefined {
+    return typeof this.#splitAtMs === 'number' ? Math.max(0, Math.round(this.#splitAtMs - nowMs)) : this.#splitAtMs
   }
 
   get nextDeadlineMs(): number {
@@ -43,22 +49,30 @@ export class PendingSplitPoller {
   }
 
   tick(nowMs: number): void {
-    const { cluster, health, turn } = this.#node
+    const { cluster, health, turn, commit, replicas } = this.#node
     const { map } = cluster
-    if (map !== this.#map) {
-      this.#map = map
-      const maySplit =
-        map !== undefined && cluster.selfMember !== undefined && autoSplitTarget(map, map.members.length) !== undefined
-      if (!maySplit) this.#splitAtMs = undefined
-      this.#pollAtMs = !maySplit ? Infinity : this.#pollAtMs === Infinity ? nowMs : this.#pollAtMs
-    }
-    if (map === undefined || nowMs < this.#pollAtMs) return
+    if (map === undefined) return
+    if (map !== this.#map)
+      this.#maySplit = cluster.selfMember !== undefined && autoSplitTarget(map, map.members.length) !== undefined
+    this.#map = map
+    this.#writes.sample(nowMs)
+    const hasUntagged = this.#writes.untaggedCount >= UNTAGGED_COUNT_MIN && cluster.isSinglePartition
+    if (!this.#maySplit && !hasUntagged) this.#pollAtMs = Infinity
+    else if (this.#pollAtMs === Infinity) this.#pollAtMs = nowMs
+    if (!this.#maySplit) this.#splitAtMs = undefined
+    if (nowMs < this.#pollAtMs) return
     const everyMs = Math.max(POLL_EVERY_MS_MIN, POLL_MS_PER_MEMBER * map.members.length)
     this.#pollAtMs = nowMs + everyMs
-    if (pendingSplitCount(map, health) === undefined) this.#splitAtMs = undefined
+    const writes = {
+      count: Math.round(this.#writes.count),
+      untaggedCount: Math.round(this.#writes.untaggedCount),
+      isDiskFilling: replicas.all.some(({ machine }) => (machine.slice?.sizeBytes ?? 0) > commit.freeBytes)
+    }
+    if (!hasUntagged && pendingSplitCount(map, health) === undefined) this.#splitAtMs = undefined
     else
-      this.#rpc.request({ partitionCount: undefined }, everyMs, nowMs, (found) => {
-        this.#splitAtMs = found?.splitInMs === undefined ? undefined : turn.nowMs + found.splitInMs
+      this.#rpc.request({ partitionCount: undefined, writes }, everyMs, nowMs, (found) => {
+        if (found?.isSplitPostponed === true) this.#splitAtMs = 'postponed'
+        else this.#splitAtMs = found?.splitInMs === undefined ? undefined : turn.nowMs + found.splitInMs
       })
   }
 }

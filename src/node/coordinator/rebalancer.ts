@@ -28,7 +28,7 @@ import { ReplicaRemovalGuard } from './replica-removal-guard.js'
 import { SettingsService } from './settings-service.js'
 import { StartCountProposer } from './start-count-proposer.js'
 import type { NeededZones } from './tolerance.js'
-import { UntaggedTransactionGate } from './untagged-transaction-gate.js'
+import type { RecentWriteCounter } from './untagged-writes.js'
 
 /**
  * Moves replicas to where they should be, and lets members leave. `Coordinator` decides on the desired placement,
@@ -43,7 +43,6 @@ export class Rebalancer {
   readonly reports: PlacementReporter
   /** Queries the coordinator about the cluster's settings. */
   readonly settings: CoordinatorRpc<'settings'>
-  readonly untagged: UntaggedTransactionGate
   readonly pendingSplit: PendingSplitPoller
   readonly handover: HandoverPoller
   readonly #node: ClusterContext
@@ -68,6 +67,7 @@ export class Rebalancer {
     node: ClusterContext,
     calls: RpcDispatcher,
     verified: ReplicaVerifier,
+    recentWrites: RecentWriteCounter,
     random: Prng,
     pollMembers: PollMembers
   ) {
@@ -99,11 +99,12 @@ export class Rebalancer {
       from: 'trusted',
       cost: 'own',
       isReadOnly: true,
-      respond: ({ partitionCount, isJoining }, from, reply, nowMs) => {
+      respond: ({ partitionCount, isJoining, writes }, from, reply, nowMs) => {
+        const member = from === undefined ? cluster.selfMember : cluster.memberOf(from)
+        if (member !== undefined && writes !== undefined) coordinator.autoSplits.untagged.record(member, writes, nowMs)
         const found = this.service.getPlanResponse(partitionCount, nowMs)
         if (found === undefined) return
         if (isJoining !== true) return reply(found)
-        const member = from === undefined ? cluster.selfMember : cluster.memberOf(from)
         if (member !== undefined)
           livenessChecker.handleJoin(
             member,
@@ -128,8 +129,7 @@ export class Rebalancer {
     this.#joinPoller = new JoinReadinessPoller(cluster, replicas, this.#plans)
     this.#tolerance = new FailureToleranceCache(this.#plans)
     this.#file = new ConfigEditProposer(node, this.settings)
-    this.pendingSplit = new PendingSplitPoller(node, this.#plans)
-    this.untagged = new UntaggedTransactionGate(node, this.#changes)
+    this.pendingSplit = new PendingSplitPoller(node, this.#plans, recentWrites)
     this.client = new CoordinatorClient(node, this.#changes, this.#plans)
     this.#periodic = [
       settingsService,
@@ -140,7 +140,6 @@ export class Rebalancer {
       new StartCountProposer(node, this.settings),
       this.pendingSplit,
       new ZoneUpdater(node, this.#changes),
-      this.untagged,
       this.#joinPoller,
       this.handover,
       this.#tolerance
@@ -199,8 +198,7 @@ export class Rebalancer {
     return {
       clusterChanges: this.#changes.count,
       planRequests: this.#plans.count,
-      settingsRequests: this.settings.count,
-      untaggedTransactions: this.untagged.waitingCount
+      settingsRequests: this.settings.count
     }
   }
 

@@ -3,7 +3,6 @@ import type { Epoch, MemberId, PartitionId } from '../../base/index.js'
 import {
   isSameList,
   memberName,
-  slowsUntaggedTransactions,
   bucketCountOf,
   desiredShapeOf,
   goalOf,
@@ -611,8 +610,7 @@ export class ScalePlanExecutor {
       stepsTotal: steps.length,
       bytesTotal: bytesOf(steps),
       left: steps.slice(0, PLAN_STEP_COUNT_MAX),
-      stages: stagesOf(now, partitionCount, steps, undefined),
-      ...(slowsUntaggedTransactions(map, partitionCount) ? { needsConfirmation: true } : {})
+      stages: stagesOf(now, partitionCount, steps, undefined)
     }
   }
 

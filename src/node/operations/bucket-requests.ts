@@ -8,10 +8,10 @@ import { KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { CountQuery, QueryResult, ScanQuery } from '../../../protocols/kv/index.js'
 import type { Failed, Requester, StoreOptions } from '../../ports/index.js'
 import type { ClusterView } from '../context/cluster-view.js'
-import type { UntaggedGate } from '../context/untagged-gate.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { DeferredResponseQueue } from '../requests/deferred-response-queue.js'
 import type { Gateway } from '../requests/gateway.js'
+import type { RequestMeter } from '../requests/request-meter.js'
 import type { ClaimConfirmer } from './programs/claim-confirmer.js'
 import type { ListingScheduler } from './scans/listing-scheduler.js'
 import type { ScanCursorTable } from './scans/scan-cursor-table.js'
@@ -25,7 +25,7 @@ export interface StoreContext extends ClusterContext {
   readonly scanCursors: ScanCursorTable
   readonly listings: ListingScheduler
   readonly claims: ClaimConfirmer
-  readonly untagged: UntaggedGate
+  readonly meter: RequestMeter
 }
 
 /** Returns the error for a call to a node without a cluster map, or undefined if there is a map. */
@@ -33,23 +33,6 @@ export const checkMapKnown = ({ map }: ClusterView): KvErrorDetail | undefined =
   map === undefined ? NO_CLUSTER_MAP : undefined
 
 export const failure = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
-
-/**
- * Waits until the cluster map records that untagged transactions are in use, so that no automatic split can follow.
- * @param proceed gets false if the cluster has several partitions, and the options with the rest of their timeout
- */
-export function openUntaggedGate(
-  { untagged, turn }: StoreContext,
-  options: StoreOptions,
-  fail: (response: Failed) => void,
-  proceed: (isOpen: boolean, remaining: StoreOptions) => void
-): void {
-  const beganMs = turn.nowMs
-  untagged.open(options.timeoutMs, (outcome) => {
-    if (typeof outcome !== 'string') return fail(failure(outcome))
-    proceed(outcome === 'open', shortenTimeout(options, turn.nowMs - beganMs))
-  })
-}
 
 /**
  * Deducts elapsed time from a timeout, in multiples of `TIMEOUT_STEP_MS`, because the gateway keeps a list for each

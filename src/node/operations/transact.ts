@@ -2,14 +2,14 @@ import { toRevision } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import { COORDINATOR_BUCKET, spansBuckets, transactionBucket } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import { isReadOnly } from '../../../protocols/kv/index.js'
+import { definitionOf, isReadOnly } from '../../../protocols/kv/index.js'
 import type { OperationResult, StoreResult, Transaction } from '../../../protocols/kv/index.js'
 import { isTextKey, validateTransaction } from '../../ports/index.js'
 import type { Failed, KvResponse, StoreOptions, TransactionResponse } from '../../ports/index.js'
 import type { RequestOptions } from '../requests/client-request.js'
 import { RequestTracer } from '../requests/request-tracer.js'
 import type { StoreContext } from './bucket-requests.js'
-import { checkMapKnown, failure, openUntaggedGate, shortenTimeout } from './bucket-requests.js'
+import { checkMapKnown, failure, shortenTimeout } from './bucket-requests.js'
 
 /**
  * The retry delay to tell a client if a partition has no space left to record its idempotency key. Space is freed
@@ -62,18 +62,17 @@ export function transact(
   options: StoreOptions,
   callback: (response: TransactionResponse) => void
 ): void {
-  const { cluster, untagged } = node
+  const { cluster, meter } = node
   const error = validateTransaction(transaction) ?? checkMapKnown(cluster)
   if (error !== undefined) return callback(failure(error))
   const bucket = transactionBucket(transaction, bucketOf)!
   const isDivisible = options.isDivisible === true
-  if ((isDivisible ? untagged.isSinglePartition : untagged.isOpen) || !spansBuckets(transaction, bucket, bucketOf))
+  if ((isDivisible && cluster.isSinglePartition) || !spansBuckets(transaction, bucket, bucketOf))
     return send(node, transaction, bucket, options, callback)
   if (isDivisible) return callback(failure({ code: 'keys_apart' }))
-  openUntaggedGate(node, options, callback, (isOpen, remaining) => {
-    if (isOpen) send(node, transaction, bucket, remaining, callback)
-    else coordinate(node, transaction, remaining, callback)
-  })
+  for (const { op } of transaction.operations) if (definitionOf(op).isWrite) meter.untaggedWrites++
+  if (cluster.isSinglePartition) send(node, transaction, bucket, options, callback)
+  else coordinate(node, transaction, options, callback)
 }
 
 function send(

@@ -100,6 +100,10 @@ const withoutLastZeros = ({ counts }: Histogram): number[] =>
 export class RequestMeter {
   /** The keys of all blocks completed since startup, counted by outcome. */
   readonly blockKeys = { written: 0, kept: 0, expired: 0, deleted: 0 }
+  /** The number of write operations and programs since startup. Blocks are left out: an import is no usual load. */
+  writes = 0
+  /** The number of write operations in untagged transactions. `transact` counts them. */
+  untaggedWrites = 0
   readonly #tallies = Object.fromEntries(REQUEST_KINDS.map((kind) => [kind, new RequestTally(kind)])) as Readonly<
     Record<RequestKind, RequestTally>
   >
@@ -273,6 +277,7 @@ export class RequestMeter {
     const recent = isWrite ? second.writes : second.reads
     recent.add(this.#ms, times, this.#place)
     second.count += times
+    if (isWrite) this.writes += times
     if (this.#outcome >= OVERLOADED) second.failures += times
   }
 

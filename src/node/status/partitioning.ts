@@ -1,11 +1,15 @@
-import { autoPartitionCount, slowsUntaggedTransactions, UNTAGGED_COST_TEXT } from '../../core/cluster-map/index.js'
+import { runningPlan } from '../../core/cluster-map/index.js'
+import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapMember } from '../../../protocols/cluster/index.js'
 import type { PartitioningReport } from '../../ports/index.js'
 import { countedMembers, pendingSplitCount } from '../coordinator/pending-split-poller.js'
+import { UNTAGGED_COST_TEXT } from '../coordinator/untagged-writes.js'
 import type { NodeView } from './reports.js'
 
 /** The advice names at most this many members. */
 const NAMED_MAX = 3
+const FIXED = 'the number of partitions is fixed, and too low; "gokeydb scale auto" raises it'
+const UNNAMED = 'only members that master_slaves names get replicas'
 
 /** How the number of partitions is chosen, and when members without data will get some. */
 export function partitioningReport({
@@ -15,35 +19,32 @@ export function partitioningReport({
   options,
   nowMs
 }: NodeView): PartitioningReport {
-  const report = {
-    auto: map?.hasAutoPartitions === true,
-    untaggedTransactions: map?.hasUntaggedTransactions === true,
-    pendingSplit: undefined,
-    advice: undefined
-  }
-  if (map === undefined || !report.auto) return report
+  const report = { auto: map?.hasAutoPartitions === true, pendingSplit: undefined, advice: undefined }
+  if (map === undefined || runningPlan(map) !== undefined) return report
   const members = countedMembers(map, health)
+  const idle = describeIdle(map, members)
+  if (!report.auto && idle !== '' && members.length > map.replicaCount * map.partitions.length)
+    return { ...report, advice: `${idle} will get no data: ${map.replicaCount === PLACED_BY_FILE ? UNNAMED : FIXED}` }
   const partitions = pendingSplitCount(map, health)
-  if (partitions !== undefined) {
-    const inMs = rebalancer.pendingSplit.splitInMs(nowMs)
-    const when = describeTime(inMs, options.tuning.splitAfterMs)
-    const advice =
-      map.partitions.length > 1
-        ? `the cluster splits into ${partitions} partitions ${when}, so that the members get equal shares`
-        : `${describeIdle(map, members)} will get data ${when}, when the cluster splits into ${partitions} partitions; after that, pipelines keep their order only within a hash tag, and transactions across tags ${UNTAGGED_COST_TEXT}, unless you keep one partition with "gokeydb scale 1"`
-    return { ...report, pendingSplit: { partitions, inMs }, advice }
-  }
-  const wanted = autoPartitionCount(members.length, map.replicaCount)
-  if (!slowsUntaggedTransactions(map, wanted)) return report
-  return {
-    ...report,
-    advice: `${describeIdle(map, members)} will get no data: the cluster keeps one partition, because clients have used transactions on keys without a common hash tag; "gokeydb scale ${wanted}" spreads the data, but then these transactions ${UNTAGGED_COST_TEXT}`
-  }
+  if (partitions === undefined) return report
+  const inMs = rebalancer.pendingSplit.splitInMs(nowMs)
+  if (inMs === 'postponed')
+    return {
+      ...report,
+      advice: `${idle} will get no data until the data outgrow the free disk space, because many recent writes are transactions on keys without a common hash tag; "gokeydb scale ${partitions}" spreads the data now, but then these transactions ${UNTAGGED_COST_TEXT}`
+    }
+  const when = describeTime(inMs, options.tuning.splitAfterMs)
+  const advice =
+    map.partitions.length > 1
+      ? `the cluster splits into ${partitions} partitions ${when}, so that the members get equal shares`
+      : `${idle} will get data ${when}, when the cluster splits into ${partitions} partitions; after that, pipelines keep their order only within a hash tag, and transactions across tags ${UNTAGGED_COST_TEXT}, unless you keep one partition with "gokeydb scale 1"`
+  return { ...report, pendingSplit: { partitions, inMs }, advice }
 }
 
-/** Names the members that have no replica of the only partition. */
-function describeIdle({ partitions: [only] }: ClusterMap, members: readonly MapMember[]): string {
-  const names = members.flatMap(({ id, name }) => (only?.replicas.includes(id) === true ? [] : name))
+/** Names the members that have no replica. */
+function describeIdle({ partitions }: ClusterMap, members: readonly MapMember[]): string {
+  const holders = new Set(partitions.flatMap(({ replicas }) => replicas))
+  const names = members.flatMap(({ id, name }) => (holders.has(id) ? [] : name))
   return names.length <= NAMED_MAX ? names.join(', ') : `${names.length} members`
 }
 

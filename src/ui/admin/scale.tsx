@@ -79,19 +79,20 @@ function LastPlan(): JSX.Element | null {
 }
 
 /** Says whether the cluster splits by itself, and turns that on or off. Neither changes the present partitions. */
-function AutoSetting({ overview: { autoPartitions, partitions } }: { readonly overview: Json<Overview> }): JSX.Element {
+function AutoSetting({ overview }: { readonly overview: Json<Overview> }): JSX.Element {
+  const { autoPartitions, placementAdvice, partitions } = overview
   const { isBusy, error, run } = useAction()
   const toggle = async (): Promise<void> => {
     const query = { partitions: autoPartitions ? partitions.length : 'auto' }
     await requestJson('/v1/cluster/scale', { method: 'POST', query })
-    announce(autoPartitions ? 'The number of partitions is fixed.' : 'The cluster splits by itself as nodes join.')
+    announce(autoPartitions ? 'The number of partitions is fixed.' : 'The cluster chooses the number of partitions.')
   }
   return (
     <>
       <div class="card-head">
         <p class="muted">
           {autoPartitions
-            ? 'The cluster splits by itself as nodes join, until you choose a number.'
+            ? 'The cluster chooses the number of partitions, until you choose one.'
             : 'The number of partitions is fixed.'}
         </p>
         <Button
@@ -103,9 +104,9 @@ function AutoSetting({ overview: { autoPartitions, partitions } }: { readonly ov
           {autoPartitions ? `Keep ${pluralize(partitions.length, 'partition')}` : 'Split automatically'}
         </Button>
       </div>
-      {autoPartitions?.advice && (
+      {placementAdvice && (
         <Notice tone="info">
-          <p>{withCommands(autoPartitions.advice.replace(/^the /, 'The '))}.</p>
+          <p>{withCommands(placementAdvice.replace(/^the /, 'The '))}.</p>
         </Notice>
       )}
       <ErrorNotice error={error} />
@@ -125,8 +126,7 @@ function ScaleForm({ now, onStarted }: { readonly now: number; readonly onStarte
     })
   }
   const start = async (): Promise<void> => {
-    const query = isConfirming ? { partitions, confirm: 'true' } : { partitions }
-    await requestJson('/v1/cluster/scale', { method: 'POST', query })
+    await requestJson('/v1/cluster/scale', { method: 'POST', query: { partitions } })
     announce(`Scaling to ${pluralize(partitions, 'partition')}.`)
     setTried(undefined)
     onStarted()

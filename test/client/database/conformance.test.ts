@@ -76,7 +76,7 @@ runCases(
 )
 
 async function split(url: string): Promise<void> {
-  await sendHttp(url, 'POST', '/v1/cluster/scale?partitions=2&confirm=true')
+  await sendHttp(url, 'POST', '/v1/cluster/scale?partitions=2')
   await eventually(
     'the partition has split',
     async () => ((await json(url, '/v1/cluster/plan')) as { state: string }).state === 'done'

@@ -26,7 +26,6 @@ const scale = (partitionCount: Scale['partitionCount'], more: Partial<Scale> = {
   ...more
 })
 const SPLIT = scale(16, { isAutomatic: true })
-const FLAG: MapCommand = { kind: 'record-untagged' }
 const CANCEL: MapCommand = { kind: 'cancel', epoch: undefined, reason: '', byOperator: true }
 const edit = (setting: 'partitions' | 'placement', file: Omit<FileSettings, 'edits'>): FileSettings => ({
   ...file,
@@ -92,29 +91,5 @@ suite('partitions: auto in the cluster map', ({ test }) => {
     expect.is(followed({ ...after(AUTO, command!), requests }), 'nodes: 4, start')
     const requested = { ...AUTO, requests: recordScale(fixed(1), NODE, scale('auto'), scale('auto'))! }
     for (const map of [requested, fixed(1)]) expect.is(decideOnStart(map, NODE, 4, undefined).command, undefined)
-  })
-})
-
-suite('untagged transactions in the cluster map', ({ test }) => {
-  test('of the flag and an automatic plan, whichever comes second is rejected', () => {
-    expect.match(rejectionOf(after(AUTO, FLAG), SPLIT), /without a common hash tag/)
-    expect.match(rejectionOf(after(AUTO, SPLIT), FLAG), /scaling to several/)
-  })
-
-  test('a command needs confirmation to split the only partition, and an edited file waits for such a command', () => {
-    const map = after(fixed(1), FLAG)
-    expect.match(rejectionOf(map, scale(4)), /gokeydb scale 4 --yes/)
-    expect.is(after(map, scale(4, { isConfirmed: true })).hasUntaggedTransactions, true)
-    const file = edit('partitions', { partitionCount: 4, placement: placementOf(3, []) })
-    const { command, rejection, requests } = decideOnFile(map, NODE, file, undefined)
-    expect.equal([command, requests?.at(-1)?.state], [undefined, 'waiting'])
-    expect.match(rejection, /gokeydb scale 4 --yes/)
-    after({ ...fixed(4), hasUntaggedTransactions: true }, scale(8))
-  })
-
-  test('cancelling a merge that has reached one partition does not split it under them', () => {
-    const merged = { ...after(fixed(2), scale(1)), partitions: fixed(1).partitions }
-    expect.is(after(merged, CANCEL).plan?.from.partitionCount, 2)
-    expect.is(after(merged, FLAG, CANCEL).plan?.from.partitionCount, 1)
   })
 })

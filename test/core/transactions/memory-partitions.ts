@@ -58,8 +58,7 @@ export function programOf(...lists: ReadonlyArray<readonly Words[]>): Coordinate
     isTransaction: commands.length !== 1,
     checks: [],
     tag,
-    originReplies: [],
-    allowsAnyKey: true
+    originReplies: []
   }))
   return { kind: 'program', program: { bucket: bucketOf(bytesOf(tag)), database: 0, protocol: 2, steps, scripts: [] } }
 }

@@ -4,6 +4,7 @@ import { namedOrigin } from '../../../sim/world/identities.js'
 import { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
 import { addMember, mapOn, planAt, requestScaling, waitForPlanEnd, waitUntilReady } from '../scaling-world.js'
+import { transact } from '../store-world.js'
 
 /**
  * Starts a one-node cluster with `partitions: auto`. The replication factor is 1, so that two members are enough for an
@@ -34,15 +35,26 @@ async function restart(world: World, name: string): Promise<void> {
   await waitUntilReady(world, name)
 }
 
+/** Runs a transaction that increments `keys`, `count` times. */
+async function increment(world: World, at: string, keys: readonly string[], count: number): Promise<void> {
+  const operations = keys.map((key) => ({ op: 'add', key: Buffer.from(key), by: 1n }) as const)
+  for (let done = 0; done < count; done++) expect.is((await transact(world, at, operations)).kind, 'committed')
+}
+
+/** Starts two members, whose split is postponed by untagged writes through the one that has no data. */
+async function startPostponed(seed: string): Promise<World> {
+  const world = await startAuto(seed, 10_000)
+  await addMember(world, 'b', ['a'])
+  await increment(world, 'b', ['x', 'y'], 100)
+  await world.run(30_000)
+  expect.is(mapOn(world, 'a').plan, undefined)
+  return world
+}
+
 suite('a cluster with partitions: auto', ({ test }) => {
-  test('tells a new member when it will get data, and then why it gets none', async () => {
+  test('tells a new member when it will get data', async () => {
     const world = await startAuto('advice')
-    expect.equal(reportAt(world, 'a'), {
-      auto: true,
-      untaggedTransactions: false,
-      pendingSplit: undefined,
-      advice: undefined
-    })
+    expect.equal(reportAt(world, 'a'), { auto: true, pendingSplit: undefined, advice: undefined })
     await addMember(world, 'b', ['a'])
     await world.run(70_000)
     const { pendingSplit, advice = '' } = reportAt(world, 'b')!
@@ -52,15 +64,42 @@ suite('a cluster with partitions: auto', ({ test }) => {
       advice,
       /^b will get data in about 4 minutes, when the cluster splits into 16 partitions; .*gokeydb scale 1/
     )
+  })
 
-    world.node('b').driver?.recordUntagged({ timeoutMs: 1000 }, () => {})
-    await world.run(300_000)
-    expect.is(mapOn(world, 'a').plan, undefined)
-    expect.match(reportAt(world, 'a')?.advice ?? '', /^b will get no data: .*"gokeydb scale 16"/)
-    expect.match((await planAt(world, 'b', 16)).warning, /are slower .* unavailable.* pipelines keep only part/)
-    expect.is((await requestScaling(world, 'b', 16))?.code, 'change_rejected')
-    world.node('b').driver?.scale(2, { timeoutMs: 1000, isConfirmed: true }, () => {})
-    await waitForCount(world, 2)
+  for (const [what, untaggedCount, taggedCount] of [
+    ['few', 20, 0],
+    ['a small share', 100, 1100]
+  ] as const)
+    test(`splits if its untagged writes are ${what}`, async () => {
+      const world = await startAuto(what, 20_000)
+      await increment(world, 'a', ['x', 'y'], untaggedCount)
+      await increment(world, 'a', ['{z}x', '{z}y'], taggedCount)
+      await addMember(world, 'b', ['a'])
+      await waitForCount(world, 16)
+    })
+
+  test('postpones the split while many recent writes are untagged, and says so', async () => {
+    const world = await startPostponed('postponed')
+    for (const name of 'ab')
+      expect.match(reportAt(world, name)?.advice ?? '', /^b will get no data until .*"gokeydb scale 16"/)
+    expect.match((await planAt(world, 'a', 16)).warning, /are slower .* unavailable.* pipelines keep only part/)
+    await world.run(80_000)
+    await waitForCount(world, 16)
+  })
+
+  test('splits despite untagged writes before a disk is full', async () => {
+    const world = await startPostponed('filling')
+    await transact(world, 'a', [{ op: 'set', key: Buffer.from('large'), value: new Uint8Array(900_000) }])
+    world.node('a').disk.availableBytes = 800_000
+    await waitForCount(world, 16)
+  })
+
+  test('warns of a manual split under untagged writes, also if none is pending', async () => {
+    const world = await startAuto('warning')
+    expect.is((await planAt(world, 'a', 2)).warning, '')
+    await increment(world, 'a', ['x', 'y'], 100)
+    await world.run(3000)
+    expect.match((await planAt(world, 'a', 2)).warning, 'are slower')
   })
 
   test('keeps one partition after "scale 1", and splits after "scale auto"', async () => {
@@ -69,6 +108,7 @@ suite('a cluster with partitions: auto', ({ test }) => {
     await addMember(world, 'b', ['a'])
     await world.run(10_000)
     expect.equal([mapOn(world, 'a').plan, reportAt(world, 'b')?.auto], [undefined, false])
+    expect.match(reportAt(world, 'a')?.advice ?? '', /^b will get no data: the number of partitions is fixed/)
     expect.is(await requestScaling(world, 'b', 'auto'), undefined)
     await waitForCount(world, 16)
   })

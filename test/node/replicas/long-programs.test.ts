@@ -116,7 +116,7 @@ suite('a long program', ({ test }) => {
     const keys = ELEMENTS.slice(0, 50).sort((a, b) => bucketOf(Buffer.from(a)) - bucketOf(Buffer.from(b)))
     const words = ['mset', ...keys.flatMap((key) => [key, 'x'])]
     const write = await send(world, 'a', words, { database: 0, hasUntaggedKeys: true })
-    expect.is(await requestScaling(world, 'a', 2, { isConfirmed: true }), undefined)
+    expect.is(await requestScaling(world, 'a', 2), undefined)
     expect.equal(await awaitReplies(world, write), [OK])
     for (const key of [keys[0]!, keys.at(-1)!]) expect.is((await world.get('a', key)).kind, 'value')
   })

@@ -21,7 +21,7 @@ const counts = async (world: World): Promise<string[]> => [
 ]
 
 async function scale(world: World, partitions: number): Promise<void> {
-  expect.is(await requestScaling(world, 'a', partitions, { isConfirmed: true }), undefined)
+  expect.is(await requestScaling(world, 'a', partitions), undefined)
   await world.run(500)
   await waitForPlanEnd(world)
 }

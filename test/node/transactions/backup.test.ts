@@ -51,7 +51,7 @@ suite('the exports of all partitions', ({ test }) => {
     const world = await startPartitioned('abc')
     await execute(world, 'b', 'mset', K0, '0', K1, '0', K3, '0')
     for (const partitionCount of [8, 1]) {
-      expect.is(await requestScaling(world, 'a', partitionCount, { isConfirmed: true }), undefined)
+      expect.is(await requestScaling(world, 'a', partitionCount), undefined)
       for (let round = 1, count = 0; count !== partitionCount; round++) {
         expect.ok(round < 200, 'scaling ends')
         send(world, 'b', ['mset', K0, `${round}`, K1, `${round}`, K3, `${round}`])
@@ -118,7 +118,7 @@ suite('the exports of all partitions', ({ test }) => {
     await execute(world, 'a', 'mset', K1, 'x', K3, 'x')
     expect.is(await marks(), '0101')
     for (const partitionCount of [2, 4]) {
-      await requestScaling(world, 'a', partitionCount, { isConfirmed: true })
+      await requestScaling(world, 'a', partitionCount)
       await waitForPlanEnd(world)
     }
     world.crash('a')

@@ -128,9 +128,8 @@ suite('a blocking command across partitions', ({ test }) => {
 
   test('does not poll while its node has not learned of a split', async () => {
     const world = await startPartitioned('a')
-    const { untagged, gateway } = partsOf(world, 'a')
-    Object.defineProperties(untagged, { isSinglePartition: { value: true }, isOpen: { value: true } })
-    untagged.open = (_timeoutMs, callback) => callback('open')
+    const { cluster, gateway } = partsOf(world, 'a')
+    Object.defineProperty(cluster, 'isSinglePartition', { value: true })
     const worker = block(world, 'a', 'blpop', K1, K2, '0')
     await world.run(500)
     const { nextSequence } = gateway
@@ -150,7 +149,7 @@ suite('a blocking command across partitions', ({ test }) => {
     }))
     await world.run(500)
     for (const { count, mover, taker } of rounds) {
-      expect.is(await requestScaling(world, 'a', count, { isConfirmed: true }), undefined)
+      expect.is(await requestScaling(world, 'a', count), undefined)
       await world.run(500)
       await waitForPlanEnd(world)
       await world.run(1000)

@@ -7,7 +7,7 @@ import { awaitReplies, execute, K0, K1, K2, K3, masterFor, send, startPartitione
 import { appendTo, rejectCommits } from './fault-world.js'
 
 async function beginScaling(world: World, count: number): Promise<void> {
-  expect.is(await requestScaling(world, 'a', count, { isConfirmed: true }), undefined)
+  expect.is(await requestScaling(world, 'a', count), undefined)
   await world.run(5000)
 }
 

@@ -84,7 +84,7 @@ suite('constant locks', ({ test }) => {
     const world = await startPartitioned('a', { flushUsMin: 30_000, flushUsMax: 40_000 })
     startLoad(world, 'a', mset(K0, K1, K2, K3), 60)
     for (const count of [2, 4]) {
-      expect.is(await requestScaling(world, 'a', count, { isConfirmed: true }), undefined)
+      expect.is(await requestScaling(world, 'a', count), undefined)
       await world.run(200)
       await waitForPlanEnd(world, 'done', 10_000)
     }

@@ -96,7 +96,7 @@ suite('MGET and EXISTS across partitions', ({ test }) => {
     const release = delayQueries(world, keys[0]!)
     const read = send(world, 'a', ['mget', ...keys])
     await world.run(100)
-    await requestScaling(world, 'a', 8, { isConfirmed: true })
+    await requestScaling(world, 'a', 8)
     await world.run(500)
     await waitForPlanEnd(world)
     await release('all')

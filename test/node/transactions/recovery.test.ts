@@ -75,7 +75,7 @@ suite('a recovery during a transaction across partitions', ({ test }) => {
     const { world, errors } = await startLogged('abc')
     const resume = rejectCommits(world)
     await appendTo(world, K1, K2)
-    await requestScaling(world, 'a', 8, { isConfirmed: true })
+    await requestScaling(world, 'a', 8)
     await world.run(3000)
     expect.is(mapOn(world, 'a').partitions.length, 8)
     await recoverWithout(world, 'bc')

@@ -240,7 +240,6 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
   http(200, 'DELETE /v1/invites?required=false'),
   http(409, 'POST /v1/cluster/recover?timeout=90', [FORM], 'lost=b,c'), // not possible with a token
   http(409, 'POST /v1/cluster/cancel?timeout=900'), // there is no plan
-  http(200, 'POST /v1/cluster/untagged?timeout=900'),
   http(200, 'POST /v1/cluster/scrub?run=1'),
   http(200, 'POST /v1/cluster/stay', [], { member: 'c' }),
   http(409, 'POST /v1/cluster/leave?member=c'), // all three members are needed

@@ -170,10 +170,6 @@ export class FakeNode implements NodeApi {
     callback(this.mode.kind === 'fails' ? this.mode.detail : undefined)
   }
 
-  recordUntagged(_options: unknown, callback: (outcome: 'partitioned' | KvErrorDetail) => void): void {
-    callback(this.mode.kind === 'fails' ? this.mode.detail : 'partitioned')
-  }
-
   isSinglePartition(): boolean {
     return false
   }
@@ -268,7 +264,7 @@ export class FakeNode implements NodeApi {
       clusterName: 'test',
       epoch: 1,
       time: { estimateMs: 1, source: 'own', clocks: 1, ownClockAheadMs: 0, warning: undefined },
-      partitioning: { auto: false, untaggedTransactions: false, pendingSplit: undefined, advice: undefined },
+      partitioning: { auto: false, pendingSplit: undefined, advice: undefined },
       clusterVersion: { current: 2, known: 2, heldBackBy: [], advice: undefined },
       coordinator: 'node1',
       generation: 1,

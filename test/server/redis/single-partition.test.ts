@@ -2,6 +2,7 @@
  * Tests Redis commands on keys without a common tag: in a cluster of one partition, and while that partition splits.
  */
 import { expect, suite } from '../../harness.js'
+import { partsOf } from '../../node/program-world.js'
 import { mapOn } from '../../node/scaling-world.js'
 import { until } from '../../waiting.js'
 import { converse, withRedis } from './fixture.js'
@@ -9,11 +10,14 @@ import type { RedisFixture } from './fixture.js'
 import type { Words } from './resp-client.js'
 
 const withOnePartition = (body: (fixture: RedisFixture) => Promise<void>): Promise<void> => withRedis({}, body, 1)
-const isFlagSet = ({ node }: RedisFixture): boolean => mapOn(node.world, 'a').hasUntaggedTransactions === true
+function countUntaggedWrites({ node }: RedisFixture): number {
+  const { meter, programHost } = partsOf(node.world, 'a')
+  return meter.untaggedWrites + programHost.counts.untaggedWrites
+}
 const numbered = (prefix: string, count: number): string[] => Array.from({ length: count }, (_, at) => `${prefix}${at}`)
 
 function scale({ node }: RedisFixture, partitions: number): void {
-  node.world.node('a').driver!.scale(partitions, { timeoutMs: 10_000, isConfirmed: true }, () => {})
+  node.world.node('a').driver!.scale(partitions, { timeoutMs: 10_000 }, () => {})
   const isDone = (): boolean => {
     const map = mapOn(node.world, 'a')
     return map.partitions.length === partitions && map.plan?.state === 'done'
@@ -31,7 +35,7 @@ suite('keys without a common tag', ({ test }) => {
     'an undeclared key of a script': [['EVAL', "return redis.call('get', 'b')", 1, 'a']]
   }
   for (const [what, commands] of Object.entries(UNTAGGED))
-    test(`in ${what} are recorded in the map, and still work after a split`, () =>
+    test(`in ${what} work before and after a split`, () =>
       withOnePartition(async (fixture) => {
         const client = fixture.connect()
         // The cluster's clock stands still while a command is blocked, unless the test advances it.
@@ -41,23 +45,27 @@ suite('keys without a common tag', ({ test }) => {
         }
         const replies = await run()
         expect.not(replies.some((reply) => reply.startsWith('-')))
-        fixture.node.advance(100)
-        expect.ok(isFlagSet(fixture))
         scale(fixture, 2)
         expect.equal(await run(), replies)
       }))
 
-  test('in pipelines and bare multi-key commands do not keep the cluster from splitting', () =>
+  test('count as untagged writes only if these would need two-phase commit', () =>
     withOnePartition(async (fixture) => {
-      const commands = ['SET a 1', 'INCR b', 'MSET c 1 d 2', 'MGET a d', 'EXISTS a b', 'DEL a b c']
-      const script = ['EVAL', "return redis.call('incr', 'x')", 0]
-      const replies = await fixture.connect().pipeline([...commands, script])
-      expect.equal(replies, ['+OK', '1', '+OK', '["1", "2"]', '2', '3', '1'])
-      fixture.node.advance(100)
-      expect.not(isFlagSet(fixture))
+      const client = fixture.connect()
+      const script = (key: string, ...declared: string[]): Words => [
+        'EVAL',
+        `return redis.call('incr', '${key}')`,
+        declared.length,
+        ...declared
+      ]
+      await client.pipeline(numbered('SET k', 32).map((command) => `${command} v`))
+      await client.pipeline(['INCR a', 'INCR b', 'MGET a b', 'MSET {c}1 1 {c}2 2', script('x'), script('{a}x', 'a')])
+      expect.is(countUntaggedWrites(fixture), 0)
+      await client.pipeline(['MSET c 1 d 2', 'RENAME a b', script('x', 'a'), 'MULTI', 'GET b', 'INCR c', 'EXEC'])
+      expect.is(countUntaggedWrites(fixture), 4)
     }))
 
-  test('in bare multi-key commands are not recorded either if the partitions merge under them', () =>
+  test('in bare multi-key commands work if the partitions merge under them', () =>
     withRedis({}, async (fixture) => {
       fixture.node.hold()
       const replies = Promise.all(['MSET a 1 b 2', 'MGET c d'].map((command) => fixture.connect().call(command)))
@@ -65,8 +73,6 @@ suite('keys without a common tag', ({ test }) => {
       scale(fixture, 1)
       fixture.node.release()
       expect.equal(await replies, ['+OK', '[nil, nil]'])
-      fixture.node.advance(100)
-      expect.not(isFlagSet(fixture))
     }))
 
   test('are listed as of the moment of the command, with the writes of its transaction', () =>

@@ -63,12 +63,15 @@ export class ProgramCounters {
   scripts = 0
   /** The number of programs that were started in the worker thread. */
   longRuns = 0
+  /** The number of steps that have changed something, and accessed keys without a common hash tag. */
+  untaggedWrites = 0
   readonly limitsExceeded: Record<Limit, number> = { size: 0, work: 0, time: 0, memory: 0 }
 
   /** Adds the counts of one program. */
-  add({ commands, scripts, limitsExceeded }: Omit<ProgramCounters, 'add'>): void {
+  add({ commands, scripts, untaggedWrites, limitsExceeded }: Omit<ProgramCounters, 'add'>): void {
     this.commands += commands
     this.scripts += scripts
+    this.untaggedWrites += untaggedWrites
     for (const limit in limitsExceeded) this.limitsExceeded[limit as Limit] += limitsExceeded[limit as Limit]
   }
 }

@@ -91,6 +91,8 @@ export class Keyspace {
    */
   readonly #written = new Set<ByteString>()
   #tag: ByteString | typeof ANY_TAG | undefined
+  /** Whether the current step has accessed a key without its hash tag. */
+  isStepUntagged = false
   /** Whether the current step has removed data. `#hasAdded` is whether it has added data. See `StepCost`. */
   #hasRemoved = false
   #hasAdded = false
@@ -162,8 +164,11 @@ export class Keyspace {
       this.#source.database === 0 &&
       this.#tag !== ANY_TAG &&
       (this.#tag === undefined || !this.#source.hasTag(key, this.#tag))
-    )
-      throw new StepInterruption({ kind: 'key', words: [key] })
+    ) {
+      if (!this.isComplete) throw new StepInterruption({ kind: 'key', words: [key] })
+      this.isStepUntagged = this.#tag !== undefined
+      this.#tag = ANY_TAG
+    }
     return this.peek(key)
   }
 
@@ -458,7 +463,7 @@ export class Keyspace {
    */
   beginStep(tag: ByteString | typeof ANY_TAG | undefined): void {
     this.#tag = tag
-    this.#hasRemoved = this.#hasAdded = false
+    this.#hasRemoved = this.#hasAdded = this.isStepUntagged = false
   }
 
   get stepCost(): StepCost {

@@ -5,9 +5,9 @@ import { bytesOf, encodeReply, NO_ARRAY } from '../../../core/redis/index.js'
 import { VALUE_TYPES, WAIT_KEY_COUNT_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString, ProgramStep, WaitQuery } from '../../../../protocols/kv/index.js'
 import { validateKey } from '../../../ports/index.js'
-import type { BlockingRequest, Failed, ProgramResponse, StoreOptions } from '../../../ports/index.js'
+import type { BlockingRequest, ProgramResponse, StoreOptions } from '../../../ports/index.js'
 import type { ClientRequest } from '../../requests/client-request.js'
-import { failure, openUntaggedGate } from '../bucket-requests.js'
+import { failure } from '../bucket-requests.js'
 import type { StoreContext } from '../bucket-requests.js'
 import { stepBucket } from './program-dispatcher.js'
 import type { ProgramDispatcher } from './program-dispatcher.js'
@@ -121,12 +121,7 @@ export class BlockingCommandRunner {
     }
     this.#all.set(request, blocked)
     this.#countWaits(blocked)
-    if (request.hasUntaggedKeys !== true) return this.#start(blocked)
-    const fail = (response: Failed): void => this.#end(blocked, response)
-    openUntaggedGate(this.#node, options, fail, () => {
-      if (blocked.isCancelled) fail(failure(STOPPED))
-      else this.#start(blocked)
-    })
+    this.#start(blocked)
   }
 
   #createWait(bucket: Bucket, keys: readonly ByteString[]): Wait {
@@ -142,7 +137,7 @@ export class BlockingCommandRunner {
   /** Whether the command needs the transaction coordinator at the moment. */
   #isCoordinated({ byBucket, staleEpoch }: BlockedCommand): boolean {
     if (byBucket.length === 0) return false
-    return !this.#node.untagged.isSinglePartition || staleEpoch === this.#node.cluster.epoch
+    return !this.#node.cluster.isSinglePartition || staleEpoch === this.#node.cluster.epoch
   }
 
   #countWaits(blocked: BlockedCommand): void {

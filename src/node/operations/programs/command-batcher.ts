@@ -124,7 +124,7 @@ export class CommandBatcher {
   }
 
   #openQueue({ bucket, database, protocol }: Program, { timeoutMs }: StoreOptions): Queue {
-    const id = `${database} ${this.#node.untagged.isSinglePartition ? 'all' : bucket} ${protocol} ${timeoutMs}`
+    const id = `${database} ${this.#node.cluster.isSinglePartition ? 'all' : bucket} ${protocol} ${timeoutMs}`
     let queue = this.#queues.get(id)
     if (queue === undefined) {
       queue = { id, calls: [], rule: new BatchingRule(this.#batching) }

@@ -13,7 +13,7 @@ import type { Program, ProgramStep, StoreResult } from '../../../../protocols/kv
 import { validateDatabase } from '../../../ports/index.js'
 import type { ProgramResponse, ProgramRequest, StoreOptions } from '../../../ports/index.js'
 import type { CommandResponse } from '../../requests/client-request.js'
-import { checkMapKnown, failure, openUntaggedGate, remainingOptions, shortenTimeout } from '../bucket-requests.js'
+import { checkMapKnown, failure, remainingOptions, shortenTimeout } from '../bucket-requests.js'
 import type { StoreContext } from '../bucket-requests.js'
 import { isBatchable, CommandBatcher } from './command-batcher.js'
 import { failureOf } from '../transact.js'
@@ -96,9 +96,9 @@ export class ProgramDispatcher {
     const error = validateDatabase(request.database) ?? checkMapKnown(node.cluster)
     if (error !== undefined) return respond(failure(error))
     const callback = request.steps[0]?.idempotency === undefined ? respond : withFirstResult(respond)
-    if (request.database !== 0) return this.#dispatch(request, request.steps, options, callback, ticket)
-    if (request.staysInPartition === true) return this.#runInPartition(request, options, callback, ticket)
-    if (request.hasUntaggedKeys === true && !node.untagged.isSinglePartition)
+    if (request.database !== 0 || request.staysInPartition === true)
+      return this.#dispatch(request, options, callback, ticket)
+    if (request.hasUntaggedKeys === true && !node.cluster.isSinglePartition)
       return this.#coordinate(request, options, callback, ticket)
     const beganMs = node.turn.nowMs
     // A step stops at a key of another partition if a script has not declared it, or if a split has intervened.
@@ -108,7 +108,7 @@ export class ProgramDispatcher {
       else if (response.replies.length > 0) callback({ ...response, stop: { kind: 'full' } })
       else this.#coordinate(request, this.#optionsSince(beganMs, options), callback, ticket)
     }
-    this.#runInPartition(request, options, onResponse, ticket)
+    this.#dispatch(request, options, onResponse, ticket)
   }
 
   /** The options for a program's next stage. Only a firm timeout is shortened: others have to outlast long programs. */
@@ -122,7 +122,7 @@ export class ProgramDispatcher {
     callback: (response: ProgramResponse) => void,
     ticket: number | undefined
   ): void {
-    const unrestricted = buildProgram(request, request.steps.map(allowAnyKey), ticket)
+    const unrestricted = buildProgram(request, ticket)
     const restrictedToken = options.requester?.restrictedToken
     const program = restrictedToken === undefined ? unrestricted : { ...unrestricted, restrictedToken }
     const excess = validateSize(program)
@@ -135,44 +135,15 @@ export class ProgramDispatcher {
     })
   }
 
-  /** Runs a program of database 0 in the partition of its first step. */
-  #runInPartition(
-    request: ProgramRequest,
-    options: StoreOptions,
-    callback: (response: ProgramResponse) => void,
-    ticket: number | undefined
-  ): void {
-    const node = this.#node
-    if (node.untagged.isOpen) return this.#dispatch(request, request.steps.map(allowAnyKey), options, callback, ticket)
-    if (!node.untagged.isSinglePartition)
-      return this.#dispatch(request, requireTags(request.steps), options, callback, ticket)
-    const openAndRun = (): void =>
-      openUntaggedGate(node, options, callback, (isOpen, remaining) =>
-        this.#dispatch(request, isOpen ? request.steps.map(allowAnyKey) : request.steps, remaining, callback, ticket)
-      )
-    if (request.hasUntaggedKeys === true && request.isDivisible !== true) return openAndRun()
-    // A script may stop at an undeclared key outside its hash tag. If the cluster has one partition, the script is then
-    // retried as an untagged transaction.
-    const onResponse = (response: ProgramResponse): void => {
-      if (response.kind === 'failed' || response.stop?.kind !== 'key' || !node.untagged.isSinglePartition)
-        return callback(response)
-      const { tag, allowsAnyKey } = request.steps[response.replies.length]!
-      if (tag === undefined || allowsAnyKey === true) callback(response)
-      else if (response.replies.length === 0) openAndRun()
-      else callback({ ...response, stop: { kind: 'full' } })
-    }
-    this.#dispatch(request, request.steps, options, onResponse, ticket)
-  }
-
-  /** Sends `request` to its partition as a read or a write, with `steps` in place of its own steps. */
+  /** Sends `request` to its partition as a read or a write. */
   #dispatch(
     request: ProgramRequest,
-    steps: readonly ProgramStep[],
     options: StoreOptions,
     callback: (response: ProgramResponse) => void,
     ticket: number | undefined
   ): void {
-    const full = buildProgram(request, steps, ticket)
+    const { steps } = request
+    const full = buildProgram(request, ticket)
     const isWrite = hasWrites(steps)
     // A probe would not find the result of an earlier attempt.
     const isProbed = isWrite && request.isOrdered !== true && onlyPolls(steps) && steps[0]!.idempotency === undefined
@@ -206,7 +177,7 @@ export class ProgramDispatcher {
     this.#sendWithoutScripts(program, 'read', { ...options, consistency: 'linearizable' }, (response) => {
       if (response.kind === 'failed' || response.stop?.kind !== 'full') return callback(response)
       const remaining = remainingOptions(this.#node, options, beganMs)
-      this.#dispatch({ ...request, isOrdered: true }, program.steps, remaining, callback, program.ticket)
+      this.#dispatch({ ...request, isOrdered: true }, remaining, callback, program.ticket)
     })
   }
 
@@ -295,8 +266,7 @@ export class ProgramDispatcher {
 }
 
 function buildProgram(
-  { database, protocol, scripts = [], permissions, replyBytesMax }: ProgramRequest,
-  steps: readonly ProgramStep[],
+  { database, protocol, steps, scripts = [], permissions, replyBytesMax }: ProgramRequest,
   ticket: number | undefined
 ): Program {
   return {
@@ -309,36 +279,6 @@ function buildProgram(
     replyBytesMax,
     ticket
   }
-}
-
-/** Returns a copy of the step with `allowsAnyKey` set. The fields are listed because a spread costs several µs. */
-const allowAnyKey = ({
-  commands,
-  isTransaction,
-  checks,
-  tag,
-  originReplies,
-  rollsBack,
-  idempotency
-}: ProgramStep): ProgramStep => ({
-  commands,
-  isTransaction,
-  checks,
-  tag,
-  originReplies,
-  allowsAnyKey: true,
-  rollsBack,
-  idempotency
-})
-
-/**
- * Returns the steps without the flag `allowsAnyKey`, so that each step's keys must share a hash tag. The caller may
- * have set it before this node knew of several partitions.
- */
-function requireTags(steps: readonly ProgramStep[]): readonly ProgramStep[] {
-  return steps.some(({ allowsAnyKey }) => allowsAnyKey)
-    ? steps.map((step) => ({ ...step, allowsAnyKey: undefined }))
-    : steps
 }
 
 function validateSize(program: Program): KvErrorDetail | undefined {

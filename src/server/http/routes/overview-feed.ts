@@ -281,7 +281,7 @@ class ClusterObserver {
     const { name, version, clusterName, ready, reasons, failureTolerance, clusterVersion, zones = [] } = status
     const facts: Facts = {
       status: { name, version, clusterName, ready, reasons, failureTolerance, clusterVersion, zones },
-      ...(status.partitioning.auto && { autoPartitions: { advice: status.partitioning.advice } }),
+      partitioning: { auto: status.partitioning.auto, advice: status.partitioning.advice },
       state,
       overdue,
       surveyed: this.#surveyed,

@@ -48,12 +48,8 @@ const overviewSchema = s.namedObject('Overview', {
   failureTolerance: s.nullable(s.integer('How many more nodes can fail.')),
   zones,
   preferredZone: s.optional(s.string('Where the masters are kept.')),
-  autoPartitions: s.optional(
-    s.object(
-      { advice: s.nullable(s.string('When new members will get data, or why they get none.')) },
-      'Only while the cluster splits by itself.'
-    )
-  ),
+  autoPartitions: s.boolean('Whether the cluster chooses the number of partitions.'),
+  placementAdvice: s.optional(s.string('When new members will get data, or why they get none.')),
   health: healthSchema,
   members: s.array(
     s.object({

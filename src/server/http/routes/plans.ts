@@ -1,7 +1,6 @@
 import * as v from 'valibot'
 import { BUCKET_COUNT, validatePartitionCount } from '../../../base/index.js'
-import type { ResponseOf } from '../../../ports/index.js'
-import { respondToChange, changeResponses, changeRoute, jsonResponse, route, s, timeout } from '../declaration/index.js'
+import { respondToChange, changeResponses, changeRoute, route, s, timeout } from '../declaration/index.js'
 import type { Exchange, ReportBody } from '../exchange.js'
 import { quote } from '../request/request-error.js'
 import { reportsOverloaded } from '../response/reply.js'
@@ -16,7 +15,7 @@ const planSchema = s.namedObject('Plan', {
   state: planState,
   partitions: s.object({ from: s.integer(), to: s.integer(), now: s.integer() }),
   auto: s.boolean('Whether the cluster splits by itself as members join.'),
-  warning: s.string('In a preview: what clients would lose. Such a plan needs `confirm=true`.'),
+  warning: s.string('In a preview: what clients would lose.'),
   stages: s.array(
     s.object({
       kind: stepKind,
@@ -67,41 +66,11 @@ export const planRoutes = [
     id: 'scale',
     endpoint: 'POST /v1/cluster/scale',
     summary: 'Start a plan that changes the number of partitions',
-    fields: {
-      partitions: partitionSetting,
-      confirm: s.optional(
-        s.boolean('Even if transactions on keys without a common hash tag become slower and less available.', false),
-        false
-      ),
-      timeout
-    },
+    fields: { partitions: partitionSetting, timeout },
     responses: changeResponses({ partitions: s.union(s.integer(), s.picklist('auto')), scaling: s.boolean() }),
-    handle(exchange, { partitions, confirm: isConfirmed, timeout: timeoutMs }) {
+    handle(exchange, { partitions, timeout: timeoutMs }) {
       const respond = respondToChange(exchange, { partitions, scaling: true })
-      exchange.api.scale(partitions, { timeoutMs, isConfirmed }, respond)
-    }
-  }),
-  changeRoute({
-    id: 'recordUntagged',
-    endpoint: 'POST /v1/cluster/untagged',
-    summary: 'Record that transactions on keys without a common hash tag are in use, as a restore does',
-    fields: { timeout },
-    responses: {
-      200: jsonResponse(
-        'It is recorded, so the cluster does not split by itself, unless it has several partitions already.',
-        s.object({
-          recorded: s.boolean('False if the cluster has several partitions, so that such transactions fail.')
-        })
-      )
-    },
-    handle(exchange, { timeout: timeoutMs }) {
-      exchange.api.recordUntagged(
-        { timeoutMs },
-        exchange.awaitResponse((outcome: ResponseOf<'recordUntagged'>) => {
-          if (typeof outcome === 'object') exchange.fail(outcome)
-          else exchange.succeedJson(JSON.stringify({ recorded: outcome === 'open' }))
-        })
-      )
+      exchange.api.scale(partitions, { timeoutMs }, respond)
     }
   }),
   changeRoute({

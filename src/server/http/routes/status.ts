@@ -84,7 +84,6 @@ const statusSchema = s.namedObject('Status', {
   }),
   partitioning: s.object({
     auto: s.boolean('Whether the cluster splits by itself as members join.'),
-    untaggedTransactions: s.boolean('Whether transactions on keys without a common hash tag have been used.'),
     pendingSplit: s.nullable(s.object({ partitions: s.integer(), inMs: s.nullable(s.integer()) })),
     advice: s.nullable(s.string('When new members will get data, or why they get none.'))
   }),

@@ -28,7 +28,6 @@ const held = s.object({
   aheadMs: s.integer('By how much that is ahead of the clocks, after they were set back.'),
   keys: s.integer('Keys that have ended are counted until they are removed.'),
   databases: s.array(s.integer(), 'The databases that have keys in these buckets.'),
-  untaggedTransactions: s.boolean('Whether this is the only partition, and clients depend on that.'),
   coordinatedWrites: s.boolean(
     'Whether it may have parts of transactions across partitions. A backup then needs `POST /v1/exports/all`.'
   )
@@ -129,17 +128,14 @@ function requestExport(exchange: Exchange, request: ExportRequest, timeoutMs: nu
           return exchange.succeed(response.keys, pageHeaders, ['X-Checksum', response.checksum, 'X-Cursor', cursor])
         }
         const body =
-          response.kind === 'held'
-            ? toJson(exchange, response)
-            : { exports: response.exports.map((each) => toJson(exchange, each)) }
+          response.kind === 'held' ? toJson(response) : { exports: response.exports.map((each) => toJson(each)) }
         exchange.succeedJson(JSON.stringify(body))
       })
     )
   })
 }
 
-function toJson({ api }: Exchange, { kind: _, keyCount, hasCoordinatedWrites, ...rest }: HeldResponse): object {
+function toJson({ kind: _, keyCount, hasCoordinatedWrites, ...rest }: HeldResponse): object {
   const isWhole = rest.buckets.first === 0 && rest.buckets.last === BUCKET_COUNT - 1
-  const untaggedTransactions = isWhole && api.status()?.partitioning.untaggedTransactions === true
-  return { ...rest, keys: keyCount, untaggedTransactions, coordinatedWrites: hasCoordinatedWrites === true && !isWhole }
+  return { ...rest, keys: keyCount, coordinatedWrites: hasCoordinatedWrites === true && !isWhole }
 }

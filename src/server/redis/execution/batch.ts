@@ -101,8 +101,7 @@ export const stepOf = (database: number, job: Job): ProgramStep => ({
   isTransaction: job.watched !== undefined,
   checks: job.watched ?? NONE,
   tag: stepTag(database, firstKey(job)),
-  originReplies: job.replies ?? NONE,
-  allowsAnyKey: job.hasUntaggedKeys === true && isDivisible(job) ? true : undefined
+  originReplies: job.replies ?? NONE
 })
 
 /** Makes one attempt to execute a batch. `done` is called once. */
@@ -135,7 +134,6 @@ export function runBatch(
       isOrdered,
       hasMessages,
       hasUntaggedKeys,
-      isDivisible: hasUntaggedKeys && jobs.every((job) => job.hasUntaggedKeys !== true || isDivisible(job)),
       staysInPartition
     },
     (reply) => {

@@ -115,7 +115,7 @@ export const scaleDuring = (partitions: number, faults: readonly Fault[]): Fault
         const plan = await getPlan(bed)
         if (isInProgress(plan)) return
         isFinished = plan.partitions.now === partitions
-        if (!isFinished) await post(bed, `/v1/cluster/scale?partitions=${partitions}&confirm=true`)
+        if (!isFinished) await post(bed, `/v1/cluster/scale?partitions=${partitions}`)
       })
       if (isFinished) return
       assert.ok(performance.now() < endMs, 'scaling has not finished')

@@ -140,7 +140,6 @@ const BEYOND_WEB = [
   batchOf({ operations: [{ op: 'expire', key: 'motd', ttl: 1 }] }),
   'POST /v1/cluster/scale?partitions=4',
   'POST /v1/cluster/cancel',
-  'POST /v1/cluster/untagged',
   'POST /v1/cluster/leave',
   'POST /v1/cluster/stay',
   'POST /v1/cluster/recover?lost=node0',
