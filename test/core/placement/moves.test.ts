@@ -107,7 +107,14 @@ suite('moves', ({ test }) => {
         const groups = [input.members]
         for (const { partition, from, to } of nextMoves({ ...input, groups, ...FREE })) {
           expect.is(from, input.partitions[partition])
-          expect.equal(to, target[partition])
+          // A partition that lacks replicas, and keeps none of its own, is first repaired.
+          const remaining = from.filter((member) => input.members.includes(member))
+          const isRepair = remaining.length < to.length && !remaining.some((each) => target[partition]!.includes(each))
+          const kept = isRepair ? remaining : []
+          const added = to.filter((member) => !kept.includes(member))
+          if (isRepair) expect.ok(added.every((member) => target[partition]!.includes(member)))
+          else expect.equal(to, target[partition])
+          expect.is(kept.length + added.length, target[partition]!.length)
         }
         expect.equal(nextMoves({ ...input, groups, partitions: target, ...FREE }), [])
       })
