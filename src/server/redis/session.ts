@@ -108,6 +108,8 @@ export class Session {
   name = ''
   /** The master name in the connection's last `SENTINEL` query for a master. */
   masterName: string | undefined
+  /** The node that the reply to that query named. */
+  namedPeer: string | undefined
   queued: QueuedTransaction | undefined
   watched: WatchedKeys | undefined
   /**

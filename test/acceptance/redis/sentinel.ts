@@ -206,13 +206,18 @@ async function checkScenario(
 
 const [programs] = await Promise.all([installCondaPrograms([REDIS_PY]), packagesFolder()])
 // node1 is also the master of all partitions, so each fault includes a failover.
-const cluster = await Cluster.start(3, 4, 0, ['--drain=3s'])
-const token = await gokeydb(cluster.urls[0], 'token', 'create', 'counters', '--write', 'count:*')
-const clients = await Promise.all([
-  clientOf('ioredis', process.execPath, cluster),
-  clientOf('node-redis', process.execPath, cluster),
-  clientOf('redis-py', join(programs, 'python'), cluster)
-])
-for (const scenario of SCENARIOS) await checkScenario(scenario, cluster, clients, token)
-await cluster.stop()
+for (const partitionCount of [1, 4]) {
+  const cluster = await Cluster.start(3, partitionCount, 0, ['--drain=3s'])
+  const token = await gokeydb(cluster.urls[0], 'token', 'create', 'counters', '--write', 'count:*')
+  const clients = await Promise.all([
+    clientOf('ioredis', process.execPath, cluster),
+    clientOf('node-redis', process.execPath, cluster),
+    clientOf('redis-py', join(programs, 'python'), cluster)
+  ])
+  for (const { claim, ...scenario } of SCENARIOS) {
+    await eventually('node1 is the master', async () => (await cluster.masterOf(0)) === 0, 60_000, 200)
+    await checkScenario({ ...scenario, claim: `${claim} (partitions: ${partitionCount})` }, cluster, clients, token)
+  }
+  await cluster.stop()
+}
 exitWithTotals()

@@ -112,6 +112,27 @@ suite('SENTINEL', ({ test }) => {
       ])
     }))
 
+  test('names the master of the only partition, but moves no client whose node still serves', () =>
+    withRedis(
+      {},
+      async ({ connect, node, ownPort }) => {
+        const [report] = node.partitions()
+        const elect = (master: string): void => void (node.partitions = () => [{ ...report!, master }])
+        const [early, late] = [connect(ownPort), connect(ownPort)]
+        pretend(node, true, member('b'), member('c'), member('d', { ready: false }))
+        elect('b')
+        await converse(early, [[ADDRESS, '["b.example", "8080"]']])
+        elect('c')
+        await converse(early, [[ADDRESS, '["b.example", "8080"]']])
+        await converse(late, [[ADDRESS, '["c.example", "8080"]']])
+        pretend(node, true, member('b', KILLED), member('c'), member('d', { ready: false }))
+        await converse(early, [[ADDRESS, '["c.example", "8080"]']])
+        elect('d')
+        await converse(connect(ownPort), [[ADDRESS, `["127.0.0.1", "${ownPort}"]`]])
+      },
+      1
+    ))
+
   test('of a draining node names another, and closes each connection once, after its replies', () =>
     withRedis({}, async ({ connect, node, redis }) => {
       const [busy, idle] = [connect(), connect()]

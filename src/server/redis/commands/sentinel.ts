@@ -22,7 +22,7 @@ interface NamedNode extends Address {
   readonly peer: string
 }
 
-function buildReply(args: Args, context: Context, { self, ready, unseen, place }: ClusterReadiness): Reply {
+function buildReply(args: Args, context: Context, { self, isServing, ready, unseen, place }: ClusterReadiness): Reply {
   const { session, server } = context
   const addresses = new NodeAddressResolver(session.caller.socket, self, server.options.clientAddress)
   const reachable = (members: readonly MemberReport[]): NamedNode[] =>
@@ -35,8 +35,17 @@ function buildReply(args: Args, context: Context, { self, ready, unseen, place }
   // Picks one of the members that this node cannot reach, round robin. Any of them may be dead, so a client that
   // retries should be directed to a different one.
   const guess = (nodes: NamedNode[]): NamedNode | undefined => nodes[server.guessCount++ % nodes.length]
-  const master = (): NamedNode | undefined =>
-    place === 'unseen' ? guess(reachable(unseen)) : place === 'ready' ? (sentinels[0] ?? own) : own
+  const master = (): NamedNode | undefined => {
+    if (place === 'unseen') return guess(reachable(unseen))
+    const serving = [...(isServing ? [own] : []), ...reachable(ready)]
+    const masterName = server.node.isSinglePartition() ? server.node.partitions()[0]?.master : undefined
+    const masterPeer = ready.find(({ name }) => name === masterName)?.peer
+    const find = (wanted: string | undefined): NamedNode | undefined => serving.find(({ peer }) => peer === wanted)
+    // A client that polls would drop its connections if the reply changed, so its node stays while that serves.
+    const node = find(session.namedPeer) ?? find(masterPeer) ?? serving[0] ?? own
+    session.namedPeer = node.peer
+    return node
+  }
   const describeMaster = (name: string, node: NamedNode): Reply =>
     mapReply({
       ...fieldsOf(name, node, 'master'),
