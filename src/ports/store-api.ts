@@ -439,60 +439,26 @@ export interface StoreApi {
   watch(request: WatchRequest, reader: WatchReader): WatchHandle
 }
 
+type Call<Name, Argument, Response> = Argument & {
+  readonly call: Name
+  readonly options: StoreOptions
+  readonly respond: (response: Response) => void
+}
+
 /**
  * A call of a `StoreApi` method, as an event for the node's main loop: the method's name, its arguments and its
  * callback.
  */
 export type StoreCall =
-  | {
-      readonly call: 'transact'
-      readonly transaction: Transaction
-      readonly options: StoreOptions
-      readonly respond: (response: TransactionResponse) => void
-    }
-  | {
-      readonly call: 'run'
-      readonly request: ProgramRequest
-      readonly options: StoreOptions
-      readonly respond: (response: ProgramResponse) => void
-    }
-  | {
-      readonly call: 'run-blocking'
-      readonly request: BlockingRequest
-      readonly options: StoreOptions
-      readonly respond: (response: ProgramResponse) => void
-    }
+  | Call<'transact', { readonly transaction: Transaction }, TransactionResponse>
+  | Call<'run', { readonly request: ProgramRequest }, ProgramResponse>
+  | Call<'run-blocking', { readonly request: BlockingRequest }, ProgramResponse>
   | { readonly call: 'cancel-blocking'; readonly request: BlockingRequest }
-  | {
-      readonly call: 'block'
-      readonly block: Block
-      readonly options: StoreOptions
-      readonly respond: (response: BlockResponse) => void
-    }
-  | {
-      readonly call: 'scan'
-      readonly request: ScanRequest
-      readonly options: StoreOptions
-      readonly respond: (response: ScanResponse) => void
-    }
-  | {
-      readonly call: 'clear'
-      readonly request: ClearRequest
-      readonly options: StoreOptions
-      readonly respond: (response: ClearResponse) => void
-    }
-  | {
-      readonly call: 'count'
-      readonly database: number
-      readonly options: StoreOptions
-      readonly respond: (response: CountResponse) => void
-    }
-  | {
-      readonly call: 'export'
-      readonly request: ExportRequest
-      readonly options: StoreOptions
-      readonly respond: (response: ExportResponse) => void
-    }
+  | Call<'block', { readonly block: Block }, BlockResponse>
+  | Call<'scan', { readonly request: ScanRequest }, ScanResponse>
+  | Call<'clear', { readonly request: ClearRequest }, ClearResponse>
+  | Call<'count', { readonly database: number }, CountResponse>
+  | Call<'export', { readonly request: ExportRequest }, ExportResponse>
   | { readonly call: 'watch'; readonly request: WatchRequest; readonly reader: WatchReader }
   | { readonly call: 'resume-watch' | 'cancel-watch'; readonly reader: WatchReader }
 
