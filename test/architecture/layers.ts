@@ -52,6 +52,7 @@ const LIBP2P = [
  */
 const POLYFILL = 'src/runtime/polyfill.ts'
 const VERSION = 'src/runtime/version.ts'
+const DURABLE_FILE = 'src/runtime/durable-file.ts'
 
 /** The file with the part of `client/database` that the package's entry points export. */
 const LIBRARY_EXPORTS = 'src/client/database/public.ts'
@@ -121,14 +122,15 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   'disk/level': {
     ...adapter,
     modules: [...adapter.modules, 'disk/log'],
-    packages: ['node:', 'level', 'classic-level']
+    packages: ['node:', 'level', 'classic-level'],
+    files: [DURABLE_FILE]
   },
   'disk/memory': { modules: ['ports', 'disk/level'], packages: ['node:timers/promises', 'sorted-btree'], pure: false },
   'net/transport': {
     ...adapter,
     modules: [...adapter.modules, 'net/sockets'],
     packages: ['node:', ...LIBP2P],
-    files: [POLYFILL, VERSION]
+    files: [POLYFILL, VERSION, DURABLE_FILE]
   },
   'net/certificates': {
     modules: ['base'],

@@ -1,7 +1,7 @@
 export { BatchMeter } from './batch-meter.js'
 export { findLiveHolder } from './claim.js'
 export { corruptDatabaseError } from './disk-errors.js'
-export { writeFileDurably } from './durable-file.js'
+export { writeFileDurably } from '../../runtime/durable-file.js'
 export { examineDirectory } from './examination.js'
 export { openNodeDisk } from './node-disk.js'
 export type { NodeDisk } from './node-disk.js'

@@ -7,6 +7,7 @@ import type { PrivateKey } from '@libp2p/interface'
 import { messageOf, PRIVATE_DIRECTORY_MODE, PRIVATE_FILE_MODE, silentLogger, toPeerId } from '../../base/index.js'
 import type { Logger, PeerId } from '../../base/index.js'
 import { START_AS_NEW_NODE } from '../../ports/index.js'
+import { syncDirectory } from '../../runtime/durable-file.js'
 import { TransportError } from './errors.js'
 
 /** A node's key pair and the peer id derived from it. */
@@ -174,15 +175,4 @@ async function create(file: string): Promise<Identity> {
     throw notWritten(file, cause)
   }
   return { ...identity, makePermanent: () => makePermanent(file) }
-}
-
-/** Syncs a directory, which makes the names of its files durable. */
-async function syncDirectory(directory: string): Promise<void> {
-  if (process.platform === 'win32') return // Windows cannot sync directories, and NTFS journals their entries
-  const handle = await open(directory, 'r')
-  try {
-    await handle.sync()
-  } finally {
-    await handle.close()
-  }
 }
