@@ -349,7 +349,7 @@ export class Reader {
    */
   utf8(sizeMax: number): Uint8Array {
     const bytes = this.bytes(sizeMax)
-    if (!isShortAscii(bytes) && !isUtf8(bytes)) throw new DecodeError('malformed UTF-8')
+    if (!isText(bytes)) throw new DecodeError('malformed UTF-8')
     return bytes
   }
 
@@ -415,7 +415,10 @@ export class Reader {
   }
 }
 
-/** Up to this many bytes, a loop is quicker than a call of `isUtf8`. */
+/** Whether the bytes are valid UTF-8. */
+export const isText = (bytes: Uint8Array): boolean => isShortAscii(bytes) || isUtf8(bytes)
+
+/** Up to this many bytes are checked in a loop, which saves the call into C++ that `isUtf8` makes. */
 const SHORT_TEXT_SIZE_BYTES_MAX = 64
 
 function isShortAscii(bytes: Uint8Array): boolean {

@@ -1,6 +1,5 @@
-import { isUtf8 } from 'node:buffer'
 import { KEY_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX } from '../../protocols/kv/index.js'
-import type { KvErrorDetail } from '../base/index.js'
+import { isText, type KvErrorDetail } from '../base/index.js'
 
 /**
  * Limits that clients can rely on (`docs/reference/limits.md`), shown in `/status`. Every client interface must check
@@ -19,16 +18,7 @@ export function validateKey(key: Uint8Array): KvErrorDetail | undefined {
 }
 
 /** Whether a key is UTF-8. Only such keys may be given to `NodeApi.get` and `NodeApi.write`. */
-export const isTextKey = (key: Uint8Array): boolean => isShortAscii(key) || isUtf8(key)
-
-/** Keys of up to this many bytes are checked in a loop, which saves the call into C++ that `isUtf8` makes. */
-const LOOPED_BYTES_MAX = 64
-
-function isShortAscii(key: Uint8Array): boolean {
-  if (key.length > LOOPED_BYTES_MAX) return false
-  for (let at = 0; at < key.length; at++) if (key[at]! >= 0x80) return false
-  return true
-}
+export const isTextKey = isText
 
 /** Why a value is rejected, or undefined if it is valid (up to 1 MiB of arbitrary bytes). */
 export function validateValue(value: Uint8Array): KvErrorDetail | undefined {
