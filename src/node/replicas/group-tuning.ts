@@ -4,25 +4,16 @@ import type { GroupTuning } from '../../core/replication/index.js'
 
 /** The settings of the Raft groups on a node with this tuning. */
 export function groupTuningOf(tuning: NodeTuning): GroupTuning {
-  const {
-    heartbeatMs,
-    electionTimeoutMsMin,
-    electionTimeoutMsMax,
-    clockDriftPercentMax,
-    inflightAppendsMax,
-    inflightBytesMax,
-    appendEntriesMax
-  } = tuning
   return {
     ...defaultGroupOptions,
-    heartbeatMs,
-    electionTimeoutMsMin,
-    electionTimeoutMsMax,
-    clockDriftPercentMax,
-    inflightAppendsMax,
-    inflightBytesMax,
-    appendEntriesMax,
+    heartbeatMs: tuning.heartbeatMs,
+    electionTimeoutMsMin: tuning.electionTimeoutMsMin,
+    electionTimeoutMsMax: tuning.electionTimeoutMsMax,
+    clockDriftPercentMax: tuning.clockDriftPercentMax,
+    inflightAppendsMax: tuning.inflightAppendsMax,
+    inflightBytesMax: tuning.inflightBytesMax,
+    appendEntriesMax: tuning.appendEntriesMax,
     uncommittedBytesMax: tuning.uncommittedBytesMax,
-    thriftyDelayMs: Math.min(tuning.thriftyDelayMs, heartbeatMs)
+    thriftyDelayMs: Math.min(tuning.thriftyDelayMs, tuning.heartbeatMs)
   }
 }
