@@ -1,4 +1,4 @@
-import { toEpoch } from '../../base/index.js'
+import { overloaded, toEpoch } from '../../base/index.js'
 import type { Epoch, KvErrorDetail } from '../../base/index.js'
 import { memberById } from '../../core/cluster-map/index.js'
 import { MAP_CHANGE_COUNT_MAX } from '../../../protocols/cluster/index.js'
@@ -89,8 +89,7 @@ export class MapWatchRegistry {
     if (this.#isClosed) return { code: 'stopping' }
     if (this.#map === undefined) return { code: 'not_ready', reason: 'it belongs to no cluster yet' }
     if (this.#watchers.size < MAP_WATCHERS_MAX) return undefined
-    const reason = `${MAP_WATCHERS_MAX} clients watch the map here already`
-    return { code: 'overloaded', reason, retryAfterSeconds: 1 }
+    return overloaded(`${MAP_WATCHERS_MAX} clients watch the map here already`)
   }
 
   /** To be called when a new map has become durable on this node. */

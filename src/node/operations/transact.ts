@@ -153,24 +153,17 @@ export function failureOf(result: StoreResult): Failed {
     case 'untimely':
       return failure({ code: 'untimely', timeMs: result.timeMs })
     case 'rejected':
-      if (result.reason === 'idempotency_key_reused')
-        return { kind: 'failed', detail: { code: 'idempotency_key_reused' } }
+      if (result.reason === 'idempotency_key_reused') return failure({ code: 'idempotency_key_reused' })
       // This attempt changed nothing. But a later write has reused the idempotency slot, so it is unknown whether an
       // earlier attempt took effect.
       if (result.reason === 'superseded')
-        return { kind: 'failed', detail: { code: 'write_unknown', reason: 'its slot has been used for a later write' } }
-      return {
-        kind: 'failed',
-        detail: {
-          code: 'overloaded',
-          reason: 'the partition keeps as many idempotency keys as it can',
-          retryAfterSeconds: IDEMPOTENCY_RETRY_SECONDS
-        }
-      }
+        return failure({ code: 'write_unknown', reason: 'its slot has been used for a later write' })
+      return failure({
+        code: 'overloaded',
+        reason: 'the partition keeps as many idempotency keys as it can',
+        retryAfterSeconds: IDEMPOTENCY_RETRY_SECONDS
+      })
     default:
-      return {
-        kind: 'failed',
-        detail: { code: 'internal', reason: `a replica responded to a write with "${result.kind}"` }
-      }
+      return failure({ code: 'internal', reason: `a replica responded to a write with "${result.kind}"` })
   }
 }

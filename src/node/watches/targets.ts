@@ -2,8 +2,8 @@ import { keyText } from '../../base/index.js'
 /** Validates a watch's targets (keys and prefixes), and finds the watches that a change concerns. */
 import type { Bucket, KvErrorDetail } from '../../base/index.js'
 import { bucketOf, tagBucket } from '../../core/placement/index.js'
-import { DATABASE_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
-import { WATCH_TARGET_COUNT_MAX } from '../../ports/index.js'
+import { KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import { validateDatabase, WATCH_TARGET_COUNT_MAX } from '../../ports/index.js'
 import type { WatchTarget } from '../../ports/index.js'
 
 /**
@@ -31,8 +31,8 @@ export function validateTargets(targets: readonly WatchTarget[]): KvErrorDetail 
     }
   }
   for (const { database, kind, key } of targets.filter((target) => target !== ALL_KEYS)) {
-    if (!Number.isInteger(database) || database < 0 || database > DATABASE_MAX)
-      return { code: 'bad_request', field: 'db', reason: `${database} is not an integer from 0 to ${DATABASE_MAX}` }
+    const error = validateDatabase(database)
+    if (error !== undefined) return error
     if (kind === 'key' && key.length === 0) return { code: 'bad_request', field: 'key', reason: 'it must not be empty' }
     if (key.length > KEY_SIZE_BYTES_MAX)
       return { code: 'key_too_large', sizeBytes: key.length, sizeBytesMax: KEY_SIZE_BYTES_MAX }
