@@ -47,6 +47,11 @@ export function touches(operations: ReadonlyArray<Pick<DiskOperation, 'key'>>, r
 /** Called when a change is durable, or has failed. */
 export type DiskDone = (error: DiskError | undefined) => void
 
+/** A call of `Disk.write` or `Disk.clear` that waits in a queue. */
+export type DiskJob =
+  | { readonly kind: 'write'; readonly operations: readonly DiskOperation[]; readonly done: DiskDone }
+  | { readonly kind: 'clear'; readonly range: KeyRange; readonly done: DiskDone; readonly isAwaited: () => boolean }
+
 export interface DiskEntry {
   readonly key: Uint8Array
   readonly value: Uint8Array

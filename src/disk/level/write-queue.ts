@@ -1,6 +1,6 @@
 import { assert } from '../../base/index.js'
 import { touches } from '../../ports/index.js'
-import type { DiskDone, DiskError, DiskOperation, KeyRange } from '../../ports/index.js'
+import type { DiskDone, DiskError, DiskJob, DiskOperation, KeyRange } from '../../ports/index.js'
 import { toDiskError } from './disk-errors.js'
 
 /**
@@ -34,18 +34,8 @@ export interface WriteTarget {
   nextKeys(range: KeyRange, after: Uint8Array | undefined): Promise<readonly Uint8Array[]>
 }
 
-interface WriteJob {
-  readonly kind: 'write'
-  readonly operations: readonly DiskOperation[]
-  readonly done: DiskDone
-}
-
-interface ClearJob {
-  readonly kind: 'clear'
-  readonly range: KeyRange
-  readonly done: DiskDone
-  readonly isAwaited: () => boolean
-}
+type WriteJob = DiskJob & { readonly kind: 'write' }
+type ClearJob = DiskJob & { readonly kind: 'clear' }
 
 interface RunningClear {
   readonly job: ClearJob
@@ -69,7 +59,7 @@ interface RunningClear {
 export class WriteQueue {
   readonly #target: WriteTarget
   readonly #pauseMsMax: number
-  readonly #waiting: Array<WriteJob | ClearJob> = []
+  readonly #waiting: DiskJob[] = []
   readonly #whenIdle: Array<() => void> = []
   /**
    * Clears that have not ended, in the order of the calls. A later write may run before them if none of its keys are in
@@ -120,7 +110,7 @@ export class WriteQueue {
     })
   }
 
-  #add(job: WriteJob | ClearJob): void {
+  #add(job: DiskJob): void {
     const rejection = this.#rejection
     if (rejection !== undefined) {
       setImmediate(() => {
@@ -220,7 +210,7 @@ export class WriteQueue {
 
   #fail(error: DiskError, writing: WriteJob | undefined): void {
     this.#rejection = error
-    const failed: Array<WriteJob | ClearJob> = [
+    const failed: DiskJob[] = [
       ...this.#clears.splice(0).map(({ job }) => job),
       ...(writing === undefined ? [] : [writing]),
       ...this.#waiting.splice(0)

@@ -1,6 +1,6 @@
 import { assert } from '../../base/index.js'
 import { DiskError, START_AS_NEW_NODE, touches } from '../../ports/index.js'
-import type { Disk, DiskDone, DiskOperation, KeyRange, SegmentFiles } from '../../ports/index.js'
+import type { Disk, DiskDone, DiskJob, DiskOperation, SegmentFiles } from '../../ports/index.js'
 import { putCheckpoint, putLength, putReferrers, readCheckpoint } from './checkpoint-records.js'
 import type { SegmentLogOptions } from './options.js'
 import { Memtable } from './memtable.js'
@@ -18,16 +18,10 @@ import { SegmentManager } from './segment-manager.js'
  */
 const JOBS_WAITING_MAX = 4096
 
-interface Clear {
-  readonly kind: 'clear'
-  readonly range: KeyRange
-  readonly isAwaited: () => boolean
-  readonly done: DiskDone
-}
+type Clear = DiskJob & { readonly kind: 'clear' }
 
 export type Job =
-  | Clear
-  | { readonly kind: 'write'; readonly operations: readonly DiskOperation[]; readonly done: DiskDone }
+  | DiskJob
   /**
    * A job in which the cleaner moves live values to the end of the log. `build` fills in the record. It is called once
    * all earlier batches can be read, and no other batch is in progress.
