@@ -25,12 +25,8 @@ const FLUSH_POLL_MS = 5
  */
 const FORGET_STORED_AFTER_MS = 5000
 
-export interface PeerLinksOptions {
+export interface PeerLinksOptions extends Pick<LinkHost, 'limits' | 'counters' | 'log' | 'dialer'> {
   readonly node: Node
-  readonly limits: TransportLimits
-  readonly counters: Counters
-  readonly log: Logger
-  readonly dialer: Dialer
   readonly deliver: (input: TransportInput) => void
 }
 

@@ -1,6 +1,6 @@
-import type { MemberId, NodeName, PeerId } from '../../base/index.js'
+import type { MemberId } from '../../base/index.js'
 import { applyMapCommand, memberByName, zonesOf } from '../../core/cluster-map/index.js'
-import type { ClusterMap, MapCommand, MapMember, RejectionCode } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, MapBinding, MapCommand, RejectionCode } from '../../../protocols/cluster/index.js'
 
 /** Whether a member is running, is absent but expected back (`awaited`), or is no longer expected (`gone`). */
 export type Presence =
@@ -13,11 +13,7 @@ export type Presence =
  * A peer that requests admission. `invite` is the key of its invite, which the caller has verified; absent if the
  * cluster needs none.
  */
-export interface JoinRequest extends Pick<MapMember, 'zone' | 'preferredZone'> {
-  readonly name: NodeName
-  readonly peer: PeerId
-  readonly invite?: PeerId
-}
+export type JoinRequest = MapBinding
 
 /** The response to a peer that requests admission. It comes from the coordinator. */
 export type Admission =

@@ -1,4 +1,4 @@
-import type { BucketRange, LogIndex, MemberId, PartitionId, Term } from '../../base/index.js'
+import type { BucketRange, MemberId } from '../../base/index.js'
 import { SCRUB_SOURCE_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { CompareVerdict, CompareVote, CompareWanted } from '../../../protocols/cluster/index.js'
 import { encodeCommandEntry } from '../../../protocols/kv/index.js'
@@ -22,11 +22,7 @@ const KEPT_MS = 30_000
 const COMPARISONS_MAX = 256
 
 /** Identifies a comparison of a partition's replicas by the position of the Raft log entry that started it. */
-export interface ComparisonId {
-  readonly partition: PartitionId
-  readonly term: Term
-  readonly index: LogIndex
-}
+export type ComparisonId = Pick<CompareVote, 'partition' | 'term' | 'index'>
 
 export const textOf = ({ partition, term, index }: ComparisonId): string => `${partition} ${term} ${index}`
 

@@ -1,4 +1,4 @@
-import type { Bucket, BucketRange, KvErrorDetail, PeerId, Revision } from '../../base/index.js'
+import type { Bucket, KvErrorDetail, PeerId } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
 import type { ChangeSpan, PullResponse, PullRejection, PullRequest } from '../../../protocols/kv/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
@@ -47,11 +47,7 @@ export type PullResult =
   | { readonly kind: 'failed'; readonly detail: KvErrorDetail }
 
 /** What a pull fetches: the changes of `bucket` after the revision `after`. See `PullRequest`. */
-export interface PullTarget {
-  readonly bucket: Bucket
-  readonly after: Revision
-  readonly range: BucketRange
-}
+export type PullTarget = Pick<PullRequest, 'bucket' | 'after' | 'range'>
 
 /**
  * A pull: one attempt to fetch a bucket's next changes for watches. It queries one node after the other until one has

@@ -1,19 +1,13 @@
 import { compareKeys } from '../../../base/index.js'
 import { foundBytes } from '../../../../protocols/kv/index.js'
-import type { FoundKey, KeySpan } from '../../../../protocols/kv/index.js'
+import type { FoundKey, ScanQuery } from '../../../../protocols/kv/index.js'
 import { spanBefore } from './key-spans.js'
 
 /**
  * Defines a page of scan results: the first keys of the range `span` that follow the key `after`, until there are
  * `countMax` of them or their bytes exceed `bytesMax`.
  */
-export interface PageLimits {
-  readonly span: KeySpan
-  readonly after: Uint8Array | undefined
-  readonly reverse: boolean
-  readonly countMax: number
-  readonly bytesMax: number
-}
+export type PageLimits = Pick<ScanQuery, 'span' | 'after' | 'reverse' | 'countMax' | 'bytesMax'>
 
 /**
  * The result of reading one source of a scan: some keys in order, and `after`, the last key that was examined. Reading

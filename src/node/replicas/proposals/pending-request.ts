@@ -3,7 +3,7 @@ import type { CommandResult, KvFailureCode, LoggedWrite, Query, QueryResult } fr
 import { parseRecordKey } from '../../../core/kv/index.js'
 import type { Host } from '../../../core/redis/index.js'
 import { isReadError, readableKey } from '../../../ports/index.js'
-import type { TimeEstimate } from '../../../ports/index.js'
+import type { KvResponse, TimeEstimate } from '../../../ports/index.js'
 import type { KvMachine } from '../state-machine/kv-machine.js'
 import type { Replica } from '../replica/replica.js'
 import { UnreadableRecord } from '../state-machine/stored-values.js'
@@ -11,13 +11,7 @@ import { UnreadableRecord } from '../state-machine/stored-values.js'
 /** A replica's result for a request. `ageMsMax` is an upper bound on how stale the value is, in ms. */
 export type RequestResult =
   | { readonly kind: 'result'; readonly result: CommandResult }
-  | {
-      readonly kind: 'value'
-      readonly value: Uint8Array
-      readonly revision: Revision
-      readonly ageMsMax: number
-      readonly expiresAtMs?: number
-    }
+  | Extract<KvResponse, { kind: 'value' }>
   | { readonly kind: 'query'; readonly result: QueryResult; readonly ageMsMax: number }
   | { readonly kind: 'missing'; readonly revision: Revision; readonly ageMsMax: number }
   | {
