@@ -59,7 +59,7 @@ export class Membership {
     this.#sender = sender
     this.#detector = new FailureDetector({ view, sender, effects, health, options, random, nowMs })
     this.#relays = new IndirectProbeRelay(sender, options)
-    this.#exchange = new ViewExchange({ view, sender, options, random, nowMs })
+    this.#exchange = new ViewExchange(view, sender, options, random, nowMs)
     this.#ownSinceMs = nowMs
     this.#lastGossipMs = nowMs
     this.#lastMs = nowMs

@@ -18,14 +18,6 @@ interface PendingExchange {
   attempts: number
 }
 
-export interface ViewExchangeParts {
-  readonly view: LocalView
-  readonly sender: MessageSender
-  readonly options: MembershipOptions
-  readonly random: Prng
-  readonly nowMs: number
-}
-
 /**
  * Keeps the members' views (member lists) in agreement. It exchanges views with new peers, compares views with a random
  * member at intervals, and tries to reconnect to absent members.
@@ -47,13 +39,13 @@ export class ViewExchange {
    */
   #lastReconnectMs = -Infinity
 
-  constructor(parts: ViewExchangeParts) {
-    this.#view = parts.view
-    this.#sender = parts.sender
-    this.#options = parts.options
-    this.#random = parts.random
-    this.#startMs = parts.nowMs
-    this.#nextSyncMs = parts.nowMs + parts.random.between(1, parts.options.syncIntervalMs)
+  constructor(view: LocalView, sender: MessageSender, options: MembershipOptions, random: Prng, nowMs: number) {
+    this.#view = view
+    this.#sender = sender
+    this.#options = options
+    this.#random = random
+    this.#startMs = nowMs
+    this.#nextSyncMs = nowMs + random.between(1, options.syncIntervalMs)
   }
 
   /** The number of peers with which this node has yet to complete its first exchange of views. */
