@@ -1,4 +1,4 @@
-import { DecodeError, assert, toBatchNumber, type BatchNumber, type PeerId } from '../../base/index.js'
+import { DecodeError, assert, toBatchNumber, type BatchNumber } from '../../base/index.js'
 import {
   CONFIGURATION_BYTES_MAX,
   bootstrapRecordCodec,
@@ -6,9 +6,9 @@ import {
   nodeRecordCodec,
   numberRecordCodec
 } from '../../../protocols/disk/index.js'
-import type { BootstrapRecord, KnownPeerRecord, NodeRecord } from '../../../protocols/disk/index.js'
+import type { BootstrapRecord, NodeRecord } from '../../../protocols/disk/index.js'
 import { batchKey, bootstrapKey, clusterVersionKey, nodeKey, peerKey } from './key-layout.js'
-import { decodeAndConvert, decodeRecord, encodeRecord, encodeWithChecksum } from './record-codec.js'
+import { codingOf, decodeAndConvert, decodeRecord, encodeRecord, encodeWithChecksum } from './record-codec.js'
 
 export function encodeNodeRecord(record: NodeRecord): Buffer {
   assert(
@@ -71,9 +71,4 @@ export function decodeBootstrapRecord(record: Uint8Array): BootstrapRecord {
   })
 }
 
-export const encodeKnownPeer = (peer: PeerId, record: KnownPeerRecord): Buffer =>
-  encodeRecord(peerKey(peer), knownPeerRecordCodec, record)
-
-/** @throws {DecodeError} */
-export const decodeKnownPeer = (peer: PeerId, record: Uint8Array): KnownPeerRecord =>
-  decodeRecord(peerKey(peer), knownPeerRecordCodec, record)
+export const { encode: encodeKnownPeer, decode: decodeKnownPeer } = codingOf(peerKey, knownPeerRecordCodec)

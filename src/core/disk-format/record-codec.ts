@@ -52,6 +52,13 @@ export const encodeRecord = <Value>(key: Uint8Array, codec: MessageCodec<Value>,
 export const decodeRecord = <Value>(key: Uint8Array, codec: MessageCodec<Value>, record: Uint8Array): Value =>
   decodeAndConvert(key, codec, record, (value) => value)
 
+/** The encoder and decoder of a record that exists once for each partition or peer. */
+export const codingOf = <Id, Value>(keyOf: (id: Id) => Uint8Array, codec: MessageCodec<Value>) => ({
+  encode: (id: Id, value: Value): Buffer => encodeRecord(keyOf(id), codec, value),
+  /** @throws {DecodeError} */
+  decode: (id: Id, record: Uint8Array): Value => decodeRecord(keyOf(id), codec, record)
+})
+
 /**
  * Like `decodeRecord`, but passes the decoded message through `convert`. If `convert` throws a `DecodeError`, the
  * record's key is added to its message.

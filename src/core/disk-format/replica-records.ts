@@ -6,34 +6,17 @@ import {
   retiredRecordCodec,
   storedReplicaStateCodec
 } from '../../../protocols/disk/index.js'
-import type {
-  InstallingRecord,
-  LogStartRecord,
-  RetiredRecord,
-  StoredConfiguration,
-  StoredLog,
-  StoredReplicaState
-} from '../../../protocols/disk/index.js'
+import type { StoredConfiguration, StoredLog, StoredReplicaState } from '../../../protocols/disk/index.js'
 import { installingKey, logStartKey, replicaStateKey, retiredKey } from './key-layout.js'
-import { decodeAndConvert, decodeRecord, encodeRecord, encodeWithChecksum } from './record-codec.js'
+import { codingOf, decodeAndConvert, encodeWithChecksum } from './record-codec.js'
 
 /**
  * Encodes the start of a replica's log. Written when a replica is created, and whenever its log is compacted. The first
  * remaining entry follows this position.
  */
-export const encodeLogStart = (partition: PartitionId, record: LogStartRecord): Buffer =>
-  encodeRecord(logStartKey(partition), logStartRecordCodec, record)
+export const { encode: encodeLogStart, decode: decodeLogStart } = codingOf(logStartKey, logStartRecordCodec)
 
-/** @throws {DecodeError} */
-export const decodeLogStart = (partition: PartitionId, record: Uint8Array): LogStartRecord =>
-  decodeRecord(logStartKey(partition), logStartRecordCodec, record)
-
-export const encodeInstalling = (partition: PartitionId, record: InstallingRecord): Buffer =>
-  encodeRecord(installingKey(partition), installingRecordCodec, record)
-
-/** @throws {DecodeError} */
-export const decodeInstalling = (partition: PartitionId, record: Uint8Array): InstallingRecord =>
-  decodeRecord(installingKey(partition), installingRecordCodec, record)
+export const { encode: encodeInstalling, decode: decodeInstalling } = codingOf(installingKey, installingRecordCodec)
 
 /**
  * Written when a replica is retired, that is, when its group has removed it. The replica's log, state and data are
@@ -41,12 +24,7 @@ export const decodeInstalling = (partition: PartitionId, record: Uint8Array): In
  * that replica must not vote before its log reaches `index`, because the retired one may have acknowledged entries up
  * to `index`.
  */
-export const encodeRetired = (partition: PartitionId, record: RetiredRecord): Buffer =>
-  encodeRecord(retiredKey(partition), retiredRecordCodec, record)
-
-/** @throws {DecodeError} */
-export const decodeRetired = (partition: PartitionId, record: Uint8Array): RetiredRecord =>
-  decodeRecord(retiredKey(partition), retiredRecordCodec, record)
+export const { encode: encodeRetired, decode: decodeRetired } = codingOf(retiredKey, retiredRecordCodec)
 
 /**
  * The last log entry that was applied to a replica's data, and the replica's counters at that entry. Written in one

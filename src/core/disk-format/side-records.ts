@@ -1,14 +1,7 @@
-import {
-  BUCKET_COUNT,
-  DecodeError,
-  toBucket,
-  type Bucket,
-  type BucketRange,
-  type PartitionId
-} from '../../base/index.js'
-import { draftRecordCodec, type DraftRecord } from '../../../protocols/disk/index.js'
+import { BUCKET_COUNT, DecodeError, toBucket, type Bucket, type BucketRange } from '../../base/index.js'
+import { draftRecordCodec } from '../../../protocols/disk/index.js'
 import { ALL_BUCKETS, draftKey, sidesKey, type Sides } from './key-layout.js'
-import { decodeRecord, decodeWithChecksum, encodeRecord, encodeWithChecksum } from './record-codec.js'
+import { codingOf, decodeWithChecksum, encodeWithChecksum } from './record-codec.js'
 
 /**
  * Consecutive hash buckets whose data is on the same side. Each bucket has two storage areas in the database, called
@@ -59,12 +52,7 @@ export function decodeSides(record: Uint8Array): Sides {
  * again when it has replaced the data. If the process exits before the spare side has been emptied, the node empties
  * that side after the restart.
  */
-export const encodeDraft = (partition: PartitionId, record: DraftRecord): Buffer =>
-  encodeRecord(draftKey(partition), draftRecordCodec, record)
-
-/** @throws {DecodeError} */
-export const decodeDraft = (partition: PartitionId, record: Uint8Array): DraftRecord =>
-  decodeRecord(draftKey(partition), draftRecordCodec, record)
+export const { encode: encodeDraft, decode: decodeDraft } = codingOf(draftKey, draftRecordCodec)
 
 /** @throws {DecodeError} */
 function bucketFrom(number: number): Bucket {
