@@ -120,6 +120,13 @@ export function keysOfCommand([name = '', ...args]: Words): Words {
   }
 }
 
+/** The keys that these steps check or name in their commands, in that order for each step. */
+export const keysOfSteps = (steps: readonly ProgramStep[]): Words =>
+  steps.flatMap(({ checks, commands }) => [
+    ...checks.map(({ key }) => keyText(key)),
+    ...commands.flatMap(keysOfCommand)
+  ])
+
 /**
  * Runs a program. Call `keys.beginProgram` first; the changes are buffered in `keys`. The program stops early if, for
  * example, it uses up `PROGRAM_BUDGET`, lacks a script, or has to block. The output's `stop` then gives the reason, and

@@ -3,7 +3,7 @@ import { isReadOnly, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { CoordinatedRequest, Program, RecordName, Transaction } from '../../../protocols/kv/index.js'
 import { recordKeyOf, stepRecordKey } from '../kv/index.js'
 import { bucketOf } from '../placement/index.js'
-import { bytesOf, hasWrites, keysOfCommand } from '../redis/index.js'
+import { bytesOf, hasWrites, keysOfSteps } from '../redis/index.js'
 
 /** What a request is known to access before it runs. */
 export interface Footprint {
@@ -40,12 +40,7 @@ function transactionFootprint(transaction: Transaction): Footprint | undefined {
 
 function programFootprint({ database, bucket, steps }: Program): Footprint | undefined {
   if (database !== 0 || steps.length === 0) return undefined
-  const keys = new Set(
-    steps.flatMap(({ checks, commands }) => [
-      ...checks.map(({ key }) => keyText(key)),
-      ...commands.flatMap(keysOfCommand)
-    ])
-  )
+  const keys = new Set(keysOfSteps(steps))
   const records = [...keys]
     .filter(({ length }) => length > 0 && length <= KEY_SIZE_BYTES_MAX)
     .map((key) => nameKey(bytesOf(key)))

@@ -4,7 +4,7 @@ import { KEY_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { isList } from '../reply.js'
 import type { Reply } from '../reply.js'
-import { keysOfCommand } from '../run.js'
+import { keysOfSteps } from '../run.js'
 import { bytesOf } from '../storage/byte-strings.js'
 import type { ProgramClock, Source, SourceRecord, TreeSource } from '../storage/source.js'
 import type { FetchedRecord, JobCalls, JobServer, ProgramJob } from './job.js'
@@ -50,11 +50,7 @@ export class RemoteSource implements Source {
     this.#call = call
     this.#clocks = timeByBucket?.map((time) => time && writeClock(time))
     this.#placement = placement
-    const named = program.steps.flatMap(({ checks, commands }) => [
-      ...checks.map(({ key }) => keyText(key)),
-      ...commands.flatMap(keysOfCommand)
-    ])
-    this.#predictor.observe([...new Set(named)])
+    this.#predictor.observe([...new Set(keysOfSteps(program.steps))])
   }
 
   /** Passes a command's arguments or reply to the predictor that chooses which keys to prefetch. */
