@@ -11,12 +11,29 @@ import {
 } from '../ports/index.js'
 import type { NodeApi } from '../ports/index.js'
 
+const REJECTION = { kind: 'failed', detail: STARTING } as const
+
+/** Responds in place of the driver. */
+const STARTING_NODE: Pick<NodeApi, 'get' | 'tryMultiGet' | 'write'> & {
+  readonly pubsub: Pick<NodeApi['pubsub'], 'subscribe' | 'unsubscribe' | 'publish' | 'setNotificationFlags'>
+} = {
+  pubsub: {
+    subscribe: (_subscriber, _topics, done) => done(REJECTION),
+    unsubscribe: (_subscriber, _topics, done) => done?.(),
+    publish: (_publication, _options, callback) => callback(REJECTION),
+    setNotificationFlags: () => STARTING
+  },
+  get: (_key, _options, callback) => callback(REJECTION),
+  tryMultiGet: ({ keys }, callback) => callback(keys.map(() => undefined)),
+  write: (_operation, _options, callback) => callback(REJECTION)
+}
+
 /**
  * An API that responds with "not ready" until the driver (the node's main loop) exists. The HTTP server starts first,
  * because the driver announces the server's port.
  */
 export function createDeferredApi(driver: () => NodeDriver | undefined): NodeApi {
-  const rejection = { kind: 'failed', detail: STARTING } as const
+  const current = (): typeof STARTING_NODE => driver() ?? STARTING_NODE
   return {
     store: createStoreApi((call) => {
       const found = driver()
@@ -24,46 +41,19 @@ export function createDeferredApi(driver: () => NodeDriver | undefined): NodeApi
       else found.input({ kind: 'store', call })
     }),
     pubsub: {
-      subscribe: (subscriber, topics, done) => {
-        const found = driver()
-        if (found === undefined) done(rejection)
-        else found.pubsub.subscribe(subscriber, topics, done)
-      },
-      unsubscribe: (subscriber, topics, done) => {
-        const found = driver()
-        if (found === undefined) done?.()
-        else found.pubsub.unsubscribe(subscriber, topics, done)
-      },
-      publish: (publication, options, callback) => {
-        const found = driver()
-        if (found === undefined) callback(rejection)
-        else found.pubsub.publish(publication, options, callback)
-      },
+      subscribe: (subscriber, topics, done) => current().pubsub.subscribe(subscriber, topics, done),
+      unsubscribe: (subscriber, topics, done) => current().pubsub.unsubscribe(subscriber, topics, done),
+      publish: (publication, options, callback) => current().pubsub.publish(publication, options, callback),
       reportLoss: () => driver()?.pubsub.reportLoss(),
       subscriberCount: (topic) => driver()?.pubsub.subscriberCount(topic) ?? 0,
       topics: (kind) => driver()?.pubsub.topics(kind) ?? [],
       topicCount: (kind) => driver()?.pubsub.topicCount(kind) ?? 0,
       notificationFlags: () => driver()?.pubsub.notificationFlags() ?? NOTIFICATION_FLAGS_DEFAULT,
-      setNotificationFlags: (flags) => {
-        const found = driver()
-        return found === undefined ? STARTING : found.pubsub.setNotificationFlags(flags)
-      }
+      setNotificationFlags: (flags) => current().pubsub.setNotificationFlags(flags)
     },
-    get: (key, options, callback) => {
-      const found = driver()
-      if (found === undefined) callback(rejection)
-      else found.get(key, options, callback)
-    },
-    tryMultiGet: (request, callback) => {
-      const found = driver()
-      if (found === undefined) callback(request.keys.map(() => undefined))
-      else found.tryMultiGet(request, callback)
-    },
-    write: (operation, options, callback) => {
-      const found = driver()
-      if (found === undefined) callback(rejection)
-      else found.write(operation, options, callback)
-    },
+    get: (key, options, callback) => current().get(key, options, callback),
+    tryMultiGet: (request, callback) => current().tryMultiGet(request, callback),
+    write: (operation, options, callback) => current().write(operation, options, callback),
     ...callMethods((call) => {
       const found = driver()
       return found === undefined ? rejectApiCall(call, STARTING) : invokeCall(found, call)
