@@ -1,5 +1,5 @@
 /**
- * The table of all sources from which keys can be imported. To add one, add a file in this folder and a row here. A
+ * The sources from which keys can be imported. To add a kind of server, add a file in this folder and a row here. A
  * source's module is loaded only when that source is read.
  */
 import { stat } from 'node:fs/promises'
@@ -15,16 +15,9 @@ interface ServerKind {
   load(): Promise<{ read(server: Server, options: SourceOptions): Batches }>
 }
 
-interface PathKind {
-  readonly isDirectory: boolean
-  load(): Promise<{ read(path: string, options: SourceOptions): Batches }>
-}
-
-const SOURCES: ReadonlyArray<ServerKind | PathKind> = [
+const SERVER_KINDS: readonly ServerKind[] = [
   { schemes: ['redis', 'valkey'], portDefault: 6379, hasDatabases: true, load: () => import('./redis.js') },
-  { schemes: ['etcd'], portDefault: 2379, hasDatabases: false, load: () => import('./etcd.js') },
-  { isDirectory: true, load: () => import('./level.js') },
-  { isDirectory: false, load: () => import('./lines.js') }
+  { schemes: ['etcd'], portDefault: 2379, hasDatabases: false, load: () => import('./etcd.js') }
 ]
 
 export interface Source {
@@ -48,10 +41,9 @@ export function parseSource(text: string, password = ''): Source | string {
 }
 
 function serverSource(text: string, scheme: string, passwordDefault: string): Source | string {
-  const kinds = SOURCES.filter((each) => 'schemes' in each)
-  const kind = kinds.find(({ schemes }) => schemes.some((each) => scheme === each || scheme === `${each}s`))
+  const kind = SERVER_KINDS.find(({ schemes }) => schemes.some((each) => scheme === each || scheme === `${each}s`))
   if (kind === undefined) {
-    const known = kinds.flatMap(({ schemes }) => schemes.map((each) => `${each}://, ${each}s://`))
+    const known = SERVER_KINDS.flatMap(({ schemes }) => schemes.map((each) => `${each}://, ${each}s://`))
     return `is no address that can be read; those begin with ${known.join(', ')}. For a file with such a name, write ./ before it`
   }
   const wrong = `must be ${scheme}://[USER:PASSWORD@]HOST[:PORT]${kind.hasDatabases ? '[/DATABASE]' : ''}; in a password, write / ? # % as %2F %3F %23 %25`
@@ -95,8 +87,8 @@ function pathSource(path: string): Source {
     isTls: false,
     async *read(options) {
       const isDirectory = path !== '-' && (await stat(path).catch(rejectPath)).isDirectory()
-      const kind = SOURCES.find((each) => 'isDirectory' in each && each.isDirectory === isDirectory) as PathKind
-      yield* (await kind.load()).read(path, options)
+      const reader = await (isDirectory ? import('./level.js') : import('./lines.js'))
+      yield* reader.read(path, options)
     }
   }
 }
