@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { after as startTimer } from '../../client/database/index.js'
 import { ProcessFreezer } from '../../client/lab/index.js'
 import type { Clock, FaultLab } from '../../client/lab/index.js'
 import { formatConfigError, SETTINGS, failureAt } from '../../config/index.js'
@@ -19,14 +20,7 @@ import { readOptions, START_EXIT_TEXT, START_FLAGS, startFlagsWithout } from '..
 import type { Options } from '../start/options.js'
 import { onStopSignal } from '../start/stop-signals.js'
 
-const after: Clock['after'] = (delayMs, body) => {
-  const timer = setTimeout(body, delayMs)
-  return {
-    cancel: () => {
-      clearTimeout(timer)
-    }
-  }
-}
+const after: Clock['after'] = (delayMs, body) => ({ cancel: startTimer(delayMs, body) })
 
 export const localCommand = defineCommand({
   usage: 'local [--nodes COUNT]',
