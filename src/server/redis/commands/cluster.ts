@@ -9,7 +9,7 @@ import { mapReply, VerbatimReply } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
 import { subcommands, word } from './arguments.js'
 import type { Subcommands } from './arguments.js'
-import { local } from './command.js'
+import { connectionCommand, local } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { anyToken } from './permissions.js'
 
@@ -109,13 +109,11 @@ export const CLUSTER_COMMAND: Command = {
   isCostly: ([subcommand]) => word(subcommand) !== 'keyslot'
 }
 
-const readMode = (name: string, summary: string, readsAnywhere: boolean): Command => ({
-  ...local(name, 1, summary, anyToken, (_args, { session }) => {
+const readMode = (name: string, summary: string, readsAnywhere: boolean): Command =>
+  connectionCommand(name, 1, summary, anyToken, (_args, { session }) => {
     session.cluster!.readsAnywhere = readsAnywhere
     return OK
-  }),
-  changesConnection: true
-})
+  })
 
 /** The commands that only the cluster port has. */
 export const CLUSTER_PORT_COMMANDS: readonly Command[] = [

@@ -9,7 +9,7 @@ import { REDIS_VERSION } from '../server-state.js'
 import { parseInteger } from '../../../../protocols/kv/index.js'
 import { databaseNumber, required, truncateArg, subcommands, word } from './arguments.js'
 import { clientOf, fieldsOf, listClients, unblockClient } from './client-list.js'
-import { control, local } from './command.js'
+import { connectionCommand, control, local } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { killClients } from './kill.js'
 import { anyToken } from './permissions.js'
@@ -132,17 +132,14 @@ const client = subcommands(
 )
 
 export const CONNECTION_COMMANDS: readonly Command[] = [
-  {
-    ...local(
-      'HELLO [2|3 [AUTH username password] [SETNAME name]]',
-      -1,
-      'Chooses the version of the protocol',
-      'nothing',
-      hello
-    ),
-    changesConnection: true
-  },
-  { ...local('AUTH [username] password', -2, 'Presents a token', 'nothing', auth), changesConnection: true },
+  connectionCommand(
+    'HELLO [2|3 [AUTH username password] [SETNAME name]]',
+    -1,
+    'Chooses the version of the protocol',
+    'nothing',
+    hello
+  ),
+  connectionCommand('AUTH [username] password', -2, 'Presents a token', 'nothing', auth),
   local('PING [message]', -1, 'Returns PONG, or the message', anyToken, (args, { session }) => {
     if (args.length > 1) throw new CommandError(wrongArity('ping'))
     if (session.isInSubscribedMode) return ['pong', copyBuffers(args)[0] ?? '']
@@ -158,25 +155,22 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
     session.reset()
     return status('RESET')
   }),
-  {
-    // `SELECT` needs no token, because a failed `SELECT` closes the connection. If it needed one, the `SELECT` that
-    // ioredis 6 sends after a failed `HELLO` would fail too. ioredis would then reconnect endlessly, and never show the
-    // `HELLO` error.
-    ...local(
-      'SELECT index',
-      2,
-      'Changes the database; one above 0 lies in a single partition',
-      'nothing',
-      ([index], { session }) => {
-        const database = databaseNumber(index)
-        if (database > 0 && session.mode === 'cluster')
-          throw new CommandError('ERR SELECT is not allowed in cluster mode')
-        session.database = database
-        return OK
-      }
-    ),
-    changesConnection: true
-  },
+  // `SELECT` needs no token, because a failed `SELECT` closes the connection. If it needed one, the `SELECT` that
+  // ioredis 6 sends after a failed `HELLO` would fail too. ioredis would then reconnect endlessly, and never show the
+  // `HELLO` error.
+  connectionCommand(
+    'SELECT index',
+    2,
+    'Changes the database; one above 0 lies in a single partition',
+    'nothing',
+    ([index], { session }) => {
+      const database = databaseNumber(index)
+      if (database > 0 && session.mode === 'cluster')
+        throw new CommandError('ERR SELECT is not allowed in cluster mode')
+      session.database = database
+      return OK
+    }
+  ),
   {
     ...local(
       'CLIENT ID|GETNAME|SETNAME name|SETINFO attribute value|UNBLOCK id|INFO|LIST|KILL filter value ...',
