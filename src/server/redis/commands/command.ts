@@ -120,7 +120,7 @@ export type Command = Description &
  * Builds a command's description.
  * @param usage the command's name, followed by the syntax of its arguments
  */
-function described(usage: string, arity: number, summary: string): Description {
+export function described(usage: string, arity: number, summary: string): Description {
   const [name = '', ...syntax] = usage.split(' ')
   return { name: name.toLowerCase(), arity, syntax: syntax.join(' '), summary }
 }

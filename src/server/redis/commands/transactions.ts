@@ -8,7 +8,7 @@ import { validateKey } from '../../../ports/index.js'
 import type { TransactionResponse } from '../../../ports/index.js'
 import { CommandError, failureReply, notAtomic, tryAgain } from '../errors.js'
 import { latin1 } from '../resp/reply-writer.js'
-import { control, exclusive, local } from './command.js'
+import { control, described, exclusive, local } from './command.js'
 import type { Args, Command, ExclusiveContext } from './command.js'
 import { anyToken, authorizeKeys } from './permissions.js'
 
@@ -133,14 +133,7 @@ export const TRANSACTION_COMMANDS: readonly Command[] = [
     }
     return OK
   }),
-  {
-    name: 'exec',
-    arity: 1,
-    syntax: '',
-    summary: 'Executes the queued commands as one transaction',
-    kind: 'exec',
-    need: anyToken
-  },
+  { ...described('EXEC', 1, 'Executes the queued commands as one transaction'), kind: 'exec', need: anyToken },
   control('DISCARD', 1, 'Drops the queued commands', anyToken, (_args, { session }) => {
     if (session.queued === undefined) throw new CommandError('ERR DISCARD without MULTI')
     session.endTransaction()
