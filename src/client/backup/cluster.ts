@@ -7,7 +7,7 @@ import type { NodePool } from '../http/index.js'
 import { decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { BackupError } from './errors.js'
-import { matchShape } from './format.js'
+import { SECTION_NUMBERS, matchShape } from './format.js'
 import type { SectionBegin } from './format.js'
 
 /** The marker key that exists from a restore's first change until its end. */
@@ -106,7 +106,7 @@ function throwWithAdvice(cause: unknown): never {
 
 function parseExport(json: unknown, first: number, clusterId: string | undefined, lane: number): HeldExport {
   const response = matchShape<Record<string, unknown>>(json, [])
-  const numbers = ['partition', 'first', 'last', 'index', 'revision', 'timeMs', 'aheadMs', 'keys']
+  const numbers = [...SECTION_NUMBERS, 'aheadMs', 'keys']
   const exported = matchShape<HeldExport>({ ...response, ...matchShape<object>(response?.['buckets'], []) }, numbers, [
     'id',
     'clusterId'

@@ -47,6 +47,9 @@ export interface SectionBegin {
   readonly resumed?: boolean
 }
 
+/** The numeric fields of a `SectionBegin`. */
+export const SECTION_NUMBERS = ['partition', 'first', 'last', 'index', 'revision', 'timeMs']
+
 export interface SectionClose {
   /**
    * The number of keys and collection parts in this section. An incremental backup has only changed and deleted ones.
@@ -101,14 +104,7 @@ export function parseHeader(content: Buffer): Header | undefined {
 }
 
 export function parseSectionBegin(content: Buffer): SectionBegin | undefined {
-  const begin = matchShape<SectionBegin>(parseObject(content.toString()), [
-    'partition',
-    'first',
-    'last',
-    'index',
-    'revision',
-    'timeMs'
-  ])
+  const begin = matchShape<SectionBegin>(parseObject(content.toString()), SECTION_NUMBERS)
   return begin !== undefined && begin.first <= begin.last && begin.last < BUCKET_COUNT ? begin : undefined
 }
 
