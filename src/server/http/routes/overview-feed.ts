@@ -61,16 +61,12 @@ export type OverviewReader = (snapshot: OverviewSnapshot | undefined, isSettled:
  * (`src/health/DESIGN.md`).
  */
 export class OverviewFeed {
-  readonly #api: NodeApi
-  readonly #certificate: () => Facts['certificate']
-  readonly #log: Logger
+  readonly #observe: (publish: OverviewReader) => ClusterObserver
   readonly #readers = new Set<OverviewReader>()
   #observer: ClusterObserver | undefined
 
   constructor(api: NodeApi, certificate: () => Facts['certificate'], log: Logger) {
-    this.#api = api
-    this.#certificate = certificate
-    this.#log = log
+    this.#observe = (publish) => new ClusterObserver(api, certificate, log, publish)
   }
 
   /**
@@ -80,7 +76,7 @@ export class OverviewFeed {
    */
   subscribe(reader: OverviewReader): () => void {
     this.#readers.add(reader)
-    this.#observer ??= new ClusterObserver(this.#api, this.#certificate, this.#log, (snapshot, isSettled) => {
+    this.#observer ??= this.#observe((snapshot, isSettled) => {
       for (const each of this.#readers) each(snapshot, isSettled)
     })
     this.#observer.evaluateSoon()
