@@ -24,7 +24,9 @@ class FakeCluster {
   async trace(call: (key: string) => Promise<unknown>, keys = KEYS): Promise<string> {
     this.#requests.length = 0
     await Promise.all(keys.map((key) => call(key)))
-    const texts = this.#requests.map(({ host, keys: sent }) => host + [...new Set(sent.map(halfOf))].sort().join(''))
+    const texts = this.#requests.map(
+      ({ host, keys: sent }) => host + [...new Set(sent.map(halfOf))].sort((a, b) => a - b).join('')
+    )
     return texts.sort().join(' ')
   }
 

@@ -86,7 +86,7 @@ suite('replica groups', ({ test }) => {
     expect.equal(
       findGroups(partitions)
         .map(({ length }) => length)
-        .sort(),
+        .sort((a, b) => a - b),
       [3, 5]
     )
     expect.equal(new Set(loads(members, partitions)), new Set([6]))
