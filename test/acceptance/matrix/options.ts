@@ -9,7 +9,8 @@ const FROM_DEFAULT = '5c247748e'
 
 export const OPTIONS_USAGE = `  --minutes N    repeats the list of faults for so long; with 0, it runs once
   --faults N     injects exactly so many faults
-  --only TEXT    only the faults with this text in their names
+  --only TEXT    only the faults, or the loads of scale-out, with this text in their names
+  --nodes N      the size that scale-out compares with three nodes (12)
   --keys N       the number of keys, for workloads that fill the store
   --rate N       the sets and gets a second, for workloads with a fixed rate
   --seed N       repeats the random choices of damage
@@ -21,6 +22,7 @@ export interface RunOptions {
   readonly words: readonly string[]
   readonly minutes: number | undefined
   readonly faults: number | undefined
+  readonly nodes: number | undefined
   readonly keys: number | undefined
   readonly rate: number | undefined
   readonly only: string
@@ -41,6 +43,7 @@ export function parseRunOptions(args = process.argv.slice(2)): RunOptions {
     {
       minutes: option.number('--minutes', undefined, { min: 0, fractions: true }),
       faults: option.number('--faults', undefined),
+      nodes: option.number('--nodes', undefined, { min: 4 }),
       keys: option.number('--keys', undefined),
       rate: option.number('--rate', undefined),
       only: option.text('--only'),

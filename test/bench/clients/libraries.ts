@@ -16,6 +16,8 @@ import { keyPairOf } from './transactions.js'
 const BULK_JOB_COUNT = 500
 const WORKER_CONCURRENCY = 50
 
+type LibraryTarget = Pick<System, 'main' | 'url' | 'usesTags'>
+
 interface KeyValueClient {
   set(key: string, value: string): PromiseLike<unknown>
   get(key: string): PromiseLike<unknown>
@@ -40,7 +42,7 @@ const connectBuild = async (main: string, url: string): Promise<Client.Database>
   ((await import(new URL('client.js', pathToFileURL(main)).href)) as typeof Client).connect(url)
 
 /** Connects a client library to the system: etcd3 for etcd, and for GoKeyDB the client of the measured build. */
-async function connectTo({ main, url }: System): Promise<KeyValueClient> {
+async function connectTo({ main, url }: LibraryTarget): Promise<KeyValueClient> {
   if (main !== undefined) {
     const db = await connectBuild(main, url)
     return {
@@ -75,7 +77,11 @@ async function connectTo({ main, url }: System): Promise<KeyValueClient> {
 export type LibraryOperation = 'set' | 'get' | 'create' | 'transaction'
 
 /** Operations on random keys through the Node.js client of GoKeyDB or etcd. */
-export async function libraryLoad(system: System, operation: LibraryOperation, concurrency: number): Promise<Load> {
+export async function libraryLoad(
+  system: LibraryTarget,
+  operation: LibraryOperation,
+  concurrency: number
+): Promise<Load> {
   const client = await connectTo(system)
   const values = range(keyCountOf(VALUE_BYTES)).map(() => randomBytes(0.75 * VALUE_BYTES).toString('base64'))
   const calls = {

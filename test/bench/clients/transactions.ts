@@ -7,7 +7,7 @@ import type { Load } from '../runner.js'
 import { range } from './common.js'
 
 /** The two keys of a transaction. Each pair has its own tag, so that tagged transactions use all partitions too. */
-export const keyPairOf = ({ usesTags }: System, pair: number): string[] =>
+export const keyPairOf = ({ usesTags }: Pick<System, 'usesTags'>, pair: number): string[] =>
   ['from', 'to'].map((name) => (usesTags ? `${name}:{${pair}}` : `${name}:${pair}`))
 
 /** Uses wrk to send transactions on random pairs of keys to GoKeyDB, or to the JSON gateway of etcd's v3 API. */

@@ -1,0 +1,195 @@
+/**
+ * How capacity grows with the nodes. All nodes share this machine, so a rate says nothing. Capacity is the operations
+ * per second of the busiest node's processor time: the rate that one core for each node would allow.
+ */
+import { join } from 'node:path'
+import { bucketOf, partitionOf } from '../../../src/core/placement/index.js'
+import { installCondaPrograms } from '../../acceptance/fetched.js'
+import type { RunOptions } from '../../acceptance/matrix/options.js'
+import { eventually, freePorts, MAIN, temporaryDirectory } from '../../process/processes.js'
+import { Cluster } from '../../support/cluster.js'
+import { waitForMasters } from '../../support/gokeydb-system.js'
+import { run } from '../../support/programs.js'
+import { keyCountOf, requestOf, VALUE_BYTES } from '../../support/requests.js'
+import { launchRedis, REDIS_FSYNC } from '../../support/servers.js'
+import { cpuSeconds } from '../../support/usage.js'
+import { prepareWrkRequests } from '../../support/wrk.js'
+import { range, timeOperations } from '../clients/common.js'
+import { libraryLoad } from '../clients/libraries.js'
+import type { Load } from '../runner.js'
+
+const VALKEY = 'valkey-server=9.1.0'
+const REPLICA_COUNT = 3
+const CONNECTIONS_PER_NODE = 32
+const ROUND = { count: 3, seconds: 4 }
+/** Seconds for each node. The first load has to warm up all the code, and a later one only its own path. */
+const WARM_UP_SECONDS = { first: 10, later: 1.5 }
+const KEYS = range(keyCountOf(VALUE_BYTES))
+
+type Operation = 'set' | 'get'
+
+interface Target {
+  readonly urls: readonly string[]
+  /** For each partition, the index of its master. */
+  readonly masters: readonly number[]
+  readonly firstClusterPort: number
+}
+
+/** One wrk for each node that gets keys. Together they have `connections` for each node of the cluster. */
+function httpLoad({ urls, masters }: Target, operation: Operation, connections: number, isRouted = false): Load {
+  const masterOf = (key: number): number => masters[partitionOf(bucketOf(Buffer.from(`key-${key}`)), masters.length)]!
+  const generators = urls.flatMap((base, node) => {
+    const template =
+      operation === 'set'
+        ? ({ base, method: 'POST', path: '/set', body: 'key={key}&value={value}' } as const)
+        : ({ base, method: 'GET', path: '/get?key={key}', body: undefined } as const)
+    const keys = KEYS.filter((key) => !isRouted || masterOf(key) === node)
+    const requests = keys.map((key) => requestOf(template, key, VALUE_BYTES))
+    return keys.length === 0 ? [] : prepareWrkRequests(base, requests)
+  })
+  const share = Math.floor((connections * urls.length) / generators.length)
+  return {
+    async run({ seconds }) {
+      const results = await Promise.all(generators.map((runWrk) => runWrk({ connections: share, seconds })))
+      const count = results.reduce((sum, result) => sum + result.count, 0)
+      return { count, perSecond: count / seconds }
+    }
+  }
+}
+
+const connectLoad = ({ urls }: Target, operation: Operation): Promise<Load> =>
+  libraryLoad({ main: MAIN, url: urls[0]! }, operation, CONNECTIONS_PER_NODE * urls.length)
+
+/** valkey-benchmark rejects a cluster with a single master, so it then connects to that master as an ordinary client. */
+async function valkeyLoad({ urls, masters, firstClusterPort }: Target, operation: Operation): Promise<Load> {
+  const program = join(await installCondaPrograms([VALKEY]), 'valkey-benchmark')
+  const mode = new Set(masters).size > 1 ? ' --cluster' : ''
+  const args = `-p ${firstClusterPort + masters[0]!}${mode} -t ${operation} -d ${VALUE_BYTES} -r ${KEYS.length} -q`
+  const connections = CONNECTIONS_PER_NODE * urls.length
+  return {
+    run: ({ count }) => timeOperations(count, () => run(program, `${args} -c ${connections} -n ${count}`.split(' ')))
+  }
+}
+
+/** `ratioMin` is the target for twelve nodes. Each load of gets follows the sets that write its keys. */
+type Row = readonly [title: string, ratioMin: number, prepare: (target: Target) => Load | Promise<Load>]
+
+const VALKEY_ROWS: readonly Row[] = [
+  ['`valkey-benchmark --cluster`: sets', 3, (target) => valkeyLoad(target, 'set')],
+  ['`valkey-benchmark --cluster`: gets', 3, (target) => valkeyLoad(target, 'get')]
+]
+const ROWS: readonly Row[] = [
+  ['HTTP at the master: sets', 3, (target) => httpLoad(target, 'set', CONNECTIONS_PER_NODE, true)],
+  ['`connect`: sets', 3, (target) => connectLoad(target, 'set')],
+  ['`connect`: gets', 3, (target) => connectLoad(target, 'get')],
+  ...VALKEY_ROWS,
+  ['HTTP at any node, 32 connections each: sets', 1, (target) => httpLoad(target, 'set', CONNECTIONS_PER_NODE)],
+  ['HTTP at any node, 256 connections each: sets', 1.5, (target) => httpLoad(target, 'set', 256)],
+  ['HTTP at any node, 256 connections each: gets', 1.5, (target) => httpLoad(target, 'get', 256)]
+]
+
+/** The capacity under each row's load: that of the best round, since noise only adds processor time. */
+async function measureCapacities(
+  rows: readonly Row[],
+  target: Target,
+  pids: readonly number[],
+  warmUpSeconds: typeof WARM_UP_SECONDS
+): Promise<number[]> {
+  const capacities: number[] = []
+  for (const [title, , prepare] of rows) {
+    console.error(`${pids.length} nodes, ${capacities.length + 1} of ${rows.length}: ${title}`)
+    const load = await prepare(target)
+    let count = 20_000
+    const runRound = async (): Promise<number> => {
+      const before = pids.map((pid) => cpuSeconds([pid]))
+      const result = await load.run({ seconds: ROUND.seconds, count })
+      count = Math.ceil(result.perSecond * ROUND.seconds)
+      return result.count / Math.max(...pids.map((pid, node) => cpuSeconds([pid]) - before[node]!))
+    }
+    const warmMs = performance.now() + 1000 * pids.length * warmUpSeconds[capacities.length === 0 ? 'first' : 'later']
+    do await runRound()
+    while (performance.now() < warmMs)
+    let best = 0
+    for (let round = 0; round < ROUND.count; round++) best = Math.max(best, await runRound())
+    capacities.push(best)
+    await load.close?.()
+  }
+  return capacities
+}
+
+async function measureGoKeyDb(rows: readonly Row[], nodes: number): Promise<number[]> {
+  const firstClusterPort = await freePorts(nodes)
+  const environment = { GOKEYDB_NETWORK_REDIS_CLUSTER_PORT: String(firstClusterPort) }
+  const cluster = new Cluster({ flags: ['--log-level=warn'], environment })
+  await cluster.configure(nodes, 'auto', { isAutomatic: true })
+  await cluster.startAll()
+  const names = await waitForMasters(cluster.at(0), { nodes, partitions: 'auto', placement: 'automatic' })
+  const target = { urls: cluster.urls, masters: names.map((name) => cluster.names.indexOf(name)), firstClusterPort }
+  const capacities = await measureCapacities(rows, target, cluster.pids, WARM_UP_SECONDS)
+  await cluster.stop()
+  return capacities
+}
+
+/** Valkey Cluster with two asynchronous replicas for each master. Every node syncs every write. */
+async function measureValkey(nodes: number): Promise<number[]> {
+  const programs = await installCondaPrograms([VALKEY])
+  const port = await freePorts(2 * nodes)
+  const servers = await Promise.all(
+    range(nodes).map((node) => {
+      const settings = [...REDIS_FSYNC, 'cluster-enabled yes', `cluster-port ${port + nodes + node}`]
+      return launchRedis(temporaryDirectory(), port + node, settings, [], join(programs, 'valkey-server'))
+    })
+  )
+  const call = async (node: number, command: string): Promise<string> =>
+    (await run(join(programs, 'valkey-cli'), `-p ${port + node} ${command}`.split(' '))).out.trim()
+  const masters = range(Math.floor(nodes / REPLICA_COUNT))
+  const firstSlot = (master: number): number => Math.floor((16_384 * master) / masters.length)
+  for (const node of masters) await call(node, `cluster addslotsrange ${firstSlot(node)} ${firstSlot(node + 1) - 1}`)
+  for (const node of range(nodes).slice(1))
+    await call(0, `cluster meet 127.0.0.1 ${port + node} ${port + nodes + node}`)
+  for (const node of range(nodes).slice(masters.length)) {
+    const id = await call(node % masters.length, 'cluster myid')
+    await eventually(
+      'it knows its master',
+      async () => (await call(node, `cluster replicate ${id}`)) === 'OK',
+      60_000,
+      300
+    )
+  }
+  for (const node of range(nodes)) {
+    const isReady = async (): Promise<boolean> =>
+      (await call(node, 'cluster info')).includes('cluster_state:ok') &&
+      !(await call(node, 'info replication')).includes('master_link_status:down')
+    await eventually('the cluster is ready', isReady, 60_000, 300)
+  }
+  const target = {
+    urls: range(nodes).map((node) => `redis://127.0.0.1:${port + node}`),
+    masters,
+    firstClusterPort: port
+  }
+  const pids = servers.map(({ pid }) => pid)
+  const capacities = await measureCapacities(VALKEY_ROWS, target, pids, { first: 0, later: 0 })
+  await Promise.all(servers.map((server) => server.stop()))
+  return capacities
+}
+
+/** Compares `--nodes` with three. For another size than twelve, the target is that routed clients lose no capacity. */
+export async function measureScaleOut({ nodes = 12, only }: RunOptions): Promise<string> {
+  const rows = ROWS.filter(([title]) => title.includes(only))
+  const [small, large] = [await measureGoKeyDb(rows, REPLICA_COUNT), await measureGoKeyDb(rows, nodes)]
+  const [smallValkey, largeValkey] = [await measureValkey(REPLICA_COUNT), await measureValkey(nodes)]
+  const missed: string[] = []
+  const lines = rows.map((row, at) => {
+    const [title, ratioMin] = row
+    const ratio = large[at]! / small[at]!
+    const target = nodes === 12 ? ratioMin : Number(!title.includes('any node'))
+    if (ratio < target) missed.push(title)
+    const other = VALKEY_ROWS.indexOf(row)
+    const valkey = other < 0 ? '' : (largeValkey[other]! / smallValkey[other]!).toFixed(2)
+    return `| ${[title, Math.round(small[at]!), Math.round(large[at]!), ratio.toFixed(2), target || '', valkey].join(' | ')} |`
+  })
+  const head = `| clients | 3 nodes | ${nodes} nodes | ratio | target | ratio of Valkey Cluster |\n|${' --- |'.repeat(6)}`
+  const table = `\n${head}\n${lines.join('\n')}`
+  if (missed.length > 0) throw new Error(`below the target: ${missed.join('; ')}${table}`)
+  return table
+}
