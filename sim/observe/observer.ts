@@ -362,6 +362,13 @@ export class ClusterObserver implements Watcher {
     return term === -1 ? undefined : term
   }
 
+  /** Whether a node's log has only committed entries, and lacks some. */
+  lagsBehindCommit(node: string, partition: number): boolean {
+    const log = this.#checks.nodes.get(node)?.replicas.get(partition)?.log.runs
+    const { committed } = this.#checks.history(partition)
+    return log !== undefined && log.last < committed.last && log.termAt(log.last) === committed.termAt(log.last)
+  }
+
   /** The index after which a replica's durable log begins, and its durable commit index; both 0 without a replica. */
   logOf(node: string, partition: number): { readonly base: number; readonly commitIndex: number } {
     const replica = this.#checks.nodes.get(node)?.replicas.get(partition)

@@ -245,7 +245,7 @@ export class RollingDeployRunner {
   /**
    * Whether every Raft group keeps its quorum if `old` is stopped. Unlike `canSpare`, this considers only the Raft
    * configurations in the logs of current voters. A former voter's log may have an outdated configuration, with nodes
-   * that are long gone.
+   * that are long gone. So may that of a lagging voter, but every majority includes one with the committed configuration.
    * @param countsInstalling whether a voter that is installing a snapshot counts, as it does in Raft, beside an intact one
    */
   #mayStop(old: VirtualNode, countsInstalling = false): boolean {
@@ -258,7 +258,8 @@ export class RollingDeployRunner {
         machines.map(({ name }) => name)
       )
       const voters = machines.flatMap(({ name, peer }) => (committed.includes(peer) ? name : []))
-      return observer.votersOf(id, voters).every((peers) => {
+      const current = voters.filter((name) => !observer.lagsBehindCommit(name, id))
+      return observer.votersOf(id, current.length > 0 ? current : voters).every((peers) => {
         const running = machines.filter((node) => node !== old && peers.includes(node.peer))
         const intact = running.filter((node) => hasIntactReplica(node, id))
         return intact.length > 0 && 2 * (countsInstalling ? running : intact).length > peers.length
