@@ -161,11 +161,13 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
     const names = Array.from({ length: 32 }, (_, i) => `n${i}`)
     const world = await startGrownCluster('many', names, { partitions: 64 })
     await world.until(() => false, 60_000)
+    const masterCount = (): number => mastered(world).filter((count) => count > 0).length
+    const countBefore = masterCount()
     world.add('n32', { kind: 'joiner' }, [world.node('n0').address])
     world.start('n32')
     expect.ok(
-      await world.until(() => (world.node('n32').driver?.status().partitions.masters ?? 0) > 0, 60_000),
-      'the new node becomes a master'
+      await world.until(() => held(world)['n32']! > 0 && masterCount() !== countBefore, 60_000),
+      'the new node completes a replica group, which changes the masters'
     )
     await world.until(() => false, 5000)
     const masters = new Map(
