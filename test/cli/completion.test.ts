@@ -6,6 +6,8 @@ import { COMMANDS } from '../../src/cli/commands/index.js'
 import { completionScript } from '../../src/cli/commands/completion.js'
 import { expect, skipped, suite } from '../harness.js'
 
+const REDIS_FLAGS = ['port', 'cluster-port', 'cluster-address', 'database', 'timeout'].map((name) => `--redis-${name}`)
+
 /**
  * What is typed after `gokeydb`, and what the shell offers for the last word. The working directory is the root of the
  * project.
@@ -18,8 +20,8 @@ const CASES: ReadonlyArray<readonly [string, readonly string[]]> = [
   ['scale 8 --dr', ['--dry-run']],
   ['scale c', ['cancel']],
   ['local --n', ['--nodes']],
-  ['--red', ['--redis-port', '--redis-database', '--redis-timeout']],
-  ['local --red', ['--redis-port', '--redis-database', '--redis-timeout']],
+  ['--red', REDIS_FLAGS],
+  ['local --red', REDIS_FLAGS],
   ['recover --l', ['--lost']],
   ['members --dr', []],
   ['tls s', ['self-signed']],

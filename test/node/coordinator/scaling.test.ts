@@ -146,6 +146,7 @@ suite('scaling', ({ test }) => {
     const world = await startGrownCluster('lost beside a split', 'abcdef', 8, {
       tuning: { replaceAfterMs: 10_000, planStallMsMax: 20_000 }
     })
+    await world.run(30_000) // until the replica groups are formed
     const [, ...slaves] = mapOn(world, 'a').partitions[7]?.replicas ?? []
     const lost = mapOn(world, 'a')
       .members.filter(({ id }) => slaves.includes(id))

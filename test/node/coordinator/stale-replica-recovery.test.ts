@@ -59,12 +59,13 @@ suite(
       })
     }
 
-    for (const [sharedCount, does] of [
-      [0, 'has removed it'],
-      [1, 'wants to fill it again']
+    // Replica sets are disjoint in two replica groups, and may share a single member in one group of five.
+    for (const [sharedCount, names, does] of [
+      [0, 'abcdefgh', 'has removed it'],
+      [1, 'abcdef', 'wants to fill it again']
     ] as const) {
       test(`keeps a replica from before a split if a partition that was split off has no other replica left, although the replica's own group ${does}`, async () => {
-        const world = await startGrownCluster('old whole', 'abcdefgh', 1, { tuning: { replaceAfterMs: 5000 } })
+        const world = await startGrownCluster('old whole', names, 1, { tuning: { replaceAfterMs: 5000 } })
         await writeKeys(world, KEY_COUNT)
         await world.run(3000)
         const late = holders(
@@ -73,7 +74,7 @@ suite(
           world.running().find(({ driver }) => driver?.partitions()[0]?.role === 'master')?.name ?? ''
         )[0]!
         world.crash(late, 'nothing')
-        const at = [...'abcdefgh'].find((name) => name !== late)!
+        const at = [...names].find((name) => name !== late)!
         await world.run(20_000)
         expect.is(await requestScaling(world, at, 4), undefined)
         expect.ok(
@@ -90,7 +91,7 @@ suite(
         )
         expect.ok(lostPartition, `a partition that shares ${sharedCount} members with the first one`)
         const lost = members.filter(({ id }) => lostPartition.replicas.includes(id)).map(({ name }): string => name)
-        const survivor = [...'abcdefgh'].find((name) => name !== late && !lost.includes(name))!
+        const survivor = [...names].find((name) => name !== late && !lost.includes(name))!
         for (const name of lost) world.crash(name, 'nothing')
         await world.run(5000)
         world.start(late)
