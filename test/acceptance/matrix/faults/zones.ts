@@ -24,7 +24,7 @@ export const expectPreferredZone: Fault = {
     })
     const node = bed.nodes[2]!
     assert.equal((await runCommand(node, 'check')).out, `OK: ${HEALTHY}\n`)
-    assert.match((await runCommand(node, 'members')).out, /NAME +ZONE +STATE[^]*\nnode6 +c +alive/)
+    assert.match((await runCommand(node, 'members')).out, /NAME +ZONE +GROUP +STATE[^]*\nnode6 +c +[12] +alive/)
     assert.equal((await fetchSamples(node.url, /^gokeydb_zone_may_fail\{zone="a"\} 1/)).length, 1)
   }
 }
