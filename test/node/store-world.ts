@@ -1,17 +1,17 @@
 import type { Check, Operation, Transaction } from '../../protocols/kv/index.js'
-import type { World } from '../../sim/world/world.js'
+import type { VirtualNode, World } from '../../sim/world/world.js'
 import type { StoreApi, StoreOptions, TransactionResponse } from '../../src/ports/index.js'
 import { expect } from '../harness.js'
 
 /** Calls the store at a node, and runs the world until the result arrives. */
 export async function callStore<Result>(
   world: World,
-  at: string,
+  at: string | VirtualNode,
   call: (store: StoreApi, callback: (response: Result) => void) => void
 ): Promise<Result> {
   const responses: Result[] = []
-  const { driver } = world.node(at)
-  expect.ok(driver, `${at} runs`)
+  const { driver } = typeof at === 'string' ? world.node(at) : at
+  expect.ok(driver, 'the node runs')
   call(driver.store, (response) => {
     responses.push(response)
   })
@@ -25,7 +25,7 @@ type Given = Partial<Omit<Transaction, 'operations' | 'checks'>> & {
 
 export function transact(
   world: World,
-  at: string,
+  at: string | VirtualNode,
   operations: readonly Operation[],
   { timeoutMs = 20_000, consistency = 'linearizable', ...rest }: Given = {}
 ): Promise<TransactionResponse> {

@@ -10,6 +10,8 @@ import type { RecentWriteCounter } from './untagged-writes.js'
 const POLL_EVERY_MS_MIN = 2000
 /** The interval grows by this many ms for each member, so that the coordinator gets at most ten polls a second. */
 const POLL_MS_PER_MEMBER = 100
+/** The interval at members without replicas, which only report their writes, and may be many. */
+const REPORT_EVERY_MS = 20_000
 
 /** The members that count towards an automatic split once they have been running for long enough. */
 export const countedMembers = (map: ClusterMap, health: MemberHealth): MapMember[] =>
@@ -52,23 +54,25 @@ export class PendingSplitPoller {
     const { cluster, health, turn, commit, replicas } = this.#node
     const { map } = cluster
     if (map === undefined) return
-    if (map !== this.#map)
-      this.#maySplit = cluster.selfMember !== undefined && autoSplitTarget(map, map.members.length) !== undefined
+    if (map !== this.#map) this.#maySplit = autoSplitTarget(map, map.members.length) !== undefined
     this.#map = map
     this.#writes.sample(nowMs)
-    const hasUntagged = this.#writes.untaggedCount >= UNTAGGED_COUNT_MIN && cluster.isSinglePartition
-    if (!this.#maySplit && !hasUntagged) this.#pollAtMs = Infinity
+    const { count, untaggedCount } = this.#writes
+    const isInMap = cluster.selfMember !== undefined
+    const mustReport =
+      cluster.isSinglePartition && (untaggedCount >= UNTAGGED_COUNT_MIN || (!isInMap && this.#maySplit && count >= 1))
+    if (!mustReport && !(isInMap && this.#maySplit)) this.#pollAtMs = Infinity
     else if (this.#pollAtMs === Infinity) this.#pollAtMs = nowMs
     if (!this.#maySplit) this.#splitAtMs = undefined
     if (nowMs < this.#pollAtMs) return
-    const everyMs = Math.max(POLL_EVERY_MS_MIN, POLL_MS_PER_MEMBER * map.members.length)
+    const everyMs = Math.max(isInMap ? POLL_EVERY_MS_MIN : REPORT_EVERY_MS, POLL_MS_PER_MEMBER * map.members.length)
     this.#pollAtMs = nowMs + everyMs
     const writes = {
-      count: Math.round(this.#writes.count),
-      untaggedCount: Math.round(this.#writes.untaggedCount),
+      count: Math.round(count),
+      untaggedCount: Math.round(untaggedCount),
       isDiskFilling: replicas.all.some(({ machine }) => (machine.slice?.sizeBytes ?? 0) > commit.freeBytes)
     }
-    if (!hasUntagged && pendingSplitCount(map, health) === undefined) this.#splitAtMs = undefined
+    if (!mustReport && pendingSplitCount(map, health) === undefined) this.#splitAtMs = undefined
     else
       this.#rpc.request({ partitionCount: undefined, writes }, everyMs, nowMs, (found) => {
         if (found?.isSplitPostponed === true) this.#splitAtMs = 'postponed'

@@ -100,11 +100,11 @@ export class Rebalancer {
       cost: 'own',
       isReadOnly: true,
       respond: ({ partitionCount, isJoining, writes }, from, reply, nowMs) => {
-        const member = from === undefined ? cluster.selfMember : cluster.memberOf(from)
-        if (member !== undefined && writes !== undefined) coordinator.autoSplits.untagged.record(member, writes, nowMs)
+        if (writes !== undefined) coordinator.autoSplits.untagged.record(from ?? node.options.peer, writes, nowMs)
         const found = this.service.getPlanResponse(partitionCount, nowMs)
         if (found === undefined) return
         if (isJoining !== true) return reply(found)
+        const member = from === undefined ? cluster.selfMember : cluster.memberOf(from)
         if (member !== undefined)
           livenessChecker.handleJoin(
             member,

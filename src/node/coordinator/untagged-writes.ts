@@ -1,5 +1,5 @@
 /** Decides whether untagged writes postpone the first automatic split (`SCALING.md`, "Untagged transactions"). */
-import type { MemberId } from '../../base/index.js'
+import type { PeerId } from '../../base/index.js'
 import type { ClusterMap, RecentWrites } from '../../../protocols/cluster/index.js'
 
 /** Untagged writes postpone the split if they are at least this many, and this share of the recent writes. */
@@ -50,18 +50,24 @@ export class RecentWriteCounter {
 
 /** Adds up the members' reports on their recent writes. */
 export class UntaggedShare {
-  readonly #reports = new Map<MemberId, RecentWrites & { readonly atMs: number }>()
+  readonly #reports = new Map<PeerId, RecentWrites & { readonly atMs: number }>()
 
-  record(member: MemberId, writes: RecentWrites, atMs: number): void {
-    this.#reports.set(member, { ...writes, atMs })
+  record(peer: PeerId, writes: RecentWrites, atMs: number): void {
+    this.#expire(atMs)
+    this.#reports.set(peer, { ...writes, atMs })
+  }
+
+  #expire(nowMs: number): void {
+    for (const [peer, { atMs }] of this.#reports) if (nowMs - atMs > REPORT_VALID_MS) this.#reports.delete(peer)
   }
 
   /** Whether so many of the recent writes are untagged that a split of the only partition would slow the clients. */
   isHigh(map: ClusterMap, nowMs: number): boolean {
+    this.#expire(nowMs)
     let [count, untaggedCount] = [0, 0]
-    for (const [member, report] of this.#reports) {
-      if (nowMs - report.atMs > REPORT_VALID_MS) this.#reports.delete(member)
-      else [count, untaggedCount] = [count + report.count, untaggedCount + report.untaggedCount]
+    for (const report of this.#reports.values()) {
+      count += report.count
+      untaggedCount += report.untaggedCount
     }
     return map.partitions.length === 1 && untaggedCount >= Math.max(UNTAGGED_COUNT_MIN, UNTAGGED_SHARE_MIN * count)
   }

@@ -2,6 +2,7 @@ import type { PartitionSetting } from '../../../src/base/index.js'
 import type { PartitioningReport } from '../../../src/ports/index.js'
 import { namedOrigin } from '../../../sim/world/identities.js'
 import { World } from '../../../sim/world/world.js'
+import type { VirtualNode } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
 import { addMember, mapOn, planAt, requestScaling, waitForPlanEnd, waitUntilReady } from '../scaling-world.js'
 import { transact } from '../store-world.js'
@@ -36,7 +37,12 @@ async function restart(world: World, name: string): Promise<void> {
 }
 
 /** Runs a transaction that increments `keys`, `count` times. */
-async function increment(world: World, at: string, keys: readonly string[], count: number): Promise<void> {
+async function increment(
+  world: World,
+  at: string | VirtualNode,
+  keys: readonly string[],
+  count: number
+): Promise<void> {
   const operations = keys.map((key) => ({ op: 'add', key: Buffer.from(key), by: 1n }) as const)
   for (let done = 0; done < count; done++) expect.is((await transact(world, at, operations)).kind, 'committed')
 }
@@ -84,6 +90,18 @@ suite('a cluster with partitions: auto', ({ test }) => {
       expect.match(reportAt(world, name)?.advice ?? '', /^b will get no data until .*"gokeydb scale 16"/)
     expect.match((await planAt(world, 'a', 16)).warning, /are slower .* unavailable.* pipelines keep only part/)
     await world.run(80_000)
+    await waitForCount(world, 16)
+  })
+
+  test('counts the writes of members without replicas', async () => {
+    const world = await startAuto('without replicas', 60_000)
+    await addMember(world, 'b', ['a'])
+    const app = world.startWithoutReplicas('app')
+    expect.ok(await world.until(() => app.driver?.readiness().ready === true, 20_000))
+    await increment(world, app, ['x', 'y'], 100)
+    await world.run(90_000)
+    expect.is(mapOn(world, 'a').plan, undefined)
+    await increment(world, app, ['{z}x', '{z}y'], 1000)
     await waitForCount(world, 16)
   })
 
