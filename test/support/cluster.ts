@@ -54,6 +54,7 @@ interface ConfigOptions {
 
 /** The fields of `/status` that tests wait for. */
 interface Status {
+  readonly name: string
   readonly admitted: boolean
   readonly ready: boolean
   readonly coordinator: string | null

@@ -240,10 +240,9 @@ export class Testbed {
       const statuses = await Promise.all(this.nodes.map(({ url }) => getStatus(url)))
       const replicas = Math.min(this.topology.replicas ?? 3, statuses.length)
       const placement = await getPlacement(this.nodes[0]!.url)
-      const names = this.nodes.map(({ name }) => name)
+      const names = statuses.map(({ name }) => name) // a node may have chosen its own
       assert.equal(findBalanceViolation(placement, names, replicas, false), undefined)
-      for (const [index, { ready, coordinator, failureTolerance, partitions }] of statuses.entries()) {
-        const { name } = this.nodes[index]!
+      for (const { name, ready, coordinator, failureTolerance, partitions } of statuses) {
         assert.ok(ready, `${name} is not ready`)
         // Only the replicas of the system partition know its master. With two nodes, it has one.
         assert.ok(
