@@ -5,14 +5,14 @@ import type { RpcReply } from '../calls/rpc-dispatcher.js'
 import type { AvailabilityTracker } from '../peers/availability-tracker.js'
 import type { MemberHealth } from '../peers/member-health.js'
 import type { MasterReportStore } from './master-report-store.js'
-import { UntaggedShare } from './untagged-writes.js'
+import { UntaggedShareTracker } from './untagged-writes.js'
 
 /**
  * Decides when a cluster with `partitions: auto` splits (`SCALING.md`, "Automatic partitions"). It runs on the
  * coordinator, and counts only members that this node has seen running for `splitAfterMs` while it was the coordinator.
  */
 export class AutoSplitPlanner {
-  readonly untagged = new UntaggedShare()
+  readonly untagged = new UntaggedShareTracker()
   readonly #health: MemberHealth
   readonly #availability: AvailabilityTracker
   readonly #reports: MasterReportStore

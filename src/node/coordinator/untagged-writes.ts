@@ -49,7 +49,7 @@ export class RecentWriteCounter {
 }
 
 /** Adds up the members' reports on their recent writes. */
-export class UntaggedShare {
+export class UntaggedShareTracker {
   readonly #reports = new Map<PeerId, RecentWrites & { readonly atMs: number }>()
 
   record(peer: PeerId, writes: RecentWrites, atMs: number): void {
