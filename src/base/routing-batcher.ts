@@ -1,5 +1,5 @@
-import { BatchingRule } from '../../base/index.js'
-import type { PartitionId } from '../../base/index.js'
+import type { PartitionId } from '../../protocols/types/index.js'
+import { BatchingRule } from './batching-rule.js'
 import { QueueingEstimate } from './queueing-estimate.js'
 
 /** The fixed cost of a batch of 256 requests is negligible, so it need not wait for the previous batch. */
@@ -23,7 +23,7 @@ export interface BatchedRequest {
 }
 
 /**
- * Batches the requests of a node's clients across all partitions (`DESIGN.md`, "Batching across partitions"). New
+ * Batches the requests of a node's clients across all partitions (`src/node/requests/DESIGN.md`, "Batching across partitions"). New
  * requests wait while the previous batch is in flight, and are then routed in one turn, so that they share frames and
  * fsyncs on every node.
  */

@@ -1,4 +1,4 @@
-import type { PartitionId } from '../../base/index.js'
+import type { PartitionId } from '../../protocols/types/index.js'
 
 /** The weight of a new sample in the moving average. */
 const SAMPLE_WEIGHT = 1 / 128

@@ -1,7 +1,7 @@
-import { toPartitionId } from '../../../src/base/index.js'
-import { BATCH_WAIT_MS_MAX, RoutingBatcher } from '../../../src/node/requests/routing-batcher.js'
-import type { BatchedRequest } from '../../../src/node/requests/routing-batcher.js'
-import { expect, suite } from '../../harness.js'
+import { toPartitionId } from '../../src/base/index.js'
+import { BATCH_WAIT_MS_MAX, RoutingBatcher } from '../../src/base/routing-batcher.js'
+import type { BatchedRequest } from '../../src/base/routing-batcher.js'
+import { expect, suite } from '../harness.js'
 
 const RETURN_MS = 4
 
