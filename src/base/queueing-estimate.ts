@@ -1,19 +1,14 @@
-import type { PartitionId } from '../../protocols/types/index.js'
-
 /** The weight of a new sample in the moving average. */
 const SAMPLE_WEIGHT = 1 / 128
-/**
- * Each partition's baseline (its lowest request latency) is measured anew after this many ms, because the partition's
- * master may have moved to another node.
- */
+/** Each destination's lowest latency is measured anew after this many ms, because a master may have moved. */
 const BASE_LIFETIME_MS = 10_000
 
 /**
  * Estimates how much of a request's latency is spent queueing for CPU or disk: the part above the lowest latency seen
- * for its partition. The network's round-trip time therefore does not count (Brakmo and Peterson, "TCP Vegas", 1995).
+ * for its destination. So the network's round-trip time does not count (Brakmo and Peterson, "TCP Vegas", 1995).
  */
 export class QueueingEstimate {
-  readonly #baseMs = new Map<PartitionId, number>()
+  readonly #baseMs = new Map<unknown, number>()
   readonly #sampleMsMax: number
   #resetAtMs = -Infinity
   #meanMs = 0
@@ -27,13 +22,13 @@ export class QueueingEstimate {
     return this.#meanMs
   }
 
-  add(partition: PartitionId, latencyMs: number, nowMs: number): void {
+  add(destination: unknown, latencyMs: number, nowMs: number): void {
     if (nowMs >= this.#resetAtMs) {
       this.#baseMs.clear()
       this.#resetAtMs = nowMs + BASE_LIFETIME_MS
     }
-    const baseMs = this.#baseMs.get(partition) ?? Infinity
-    if (latencyMs < baseMs) this.#baseMs.set(partition, latencyMs)
+    const baseMs = this.#baseMs.get(destination) ?? Infinity
+    if (latencyMs < baseMs) this.#baseMs.set(destination, latencyMs)
     else this.#meanMs += SAMPLE_WEIGHT * (Math.min(latencyMs - baseMs, this.#sampleMsMax) - this.#meanMs)
   }
 }

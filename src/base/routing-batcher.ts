@@ -1,9 +1,7 @@
-import type { PartitionId } from '../../protocols/types/index.js'
 import { BatchingRule } from './batching-rule.js'
 import { QueueingEstimate } from './queueing-estimate.js'
 
-/** The fixed cost of a batch of 256 requests is negligible, so it need not wait for the previous batch. */
-const BATCHING = { clientCountMin: 4, batchSizeMax: 256 }
+const CLIENT_COUNT_MIN = 4
 /**
  * A new request is held back while the previous batch of requests is in flight, but for at most this multiple of the
  * cluster's estimated mean queueing delay.
@@ -13,7 +11,6 @@ const QUEUEING_FACTOR = 3
 export const BATCH_WAIT_MS_MAX = 150
 
 export interface BatchedRequest {
-  readonly partition: PartitionId
   /**
    * Set by `RoutingBatcher`: `batch` is the number of the request's batch, from 1, and `batchedAtMs` is when the batch
    * was routed.
@@ -23,9 +20,8 @@ export interface BatchedRequest {
 }
 
 /**
- * Batches the requests of a node's clients across all partitions (`src/node/requests/DESIGN.md`, "Batching across partitions"). New
- * requests wait while the previous batch is in flight, and are then routed in one turn, so that they share frames and
- * fsyncs on every node.
+ * Batches requests across their destinations (`src/node/requests/DESIGN.md`, "Batching across partitions"). New requests
+ * wait while the previous batch is in flight, and are then routed at once, so that they share frames and fsyncs.
  */
 export class RoutingBatcher<Request extends BatchedRequest> {
   readonly #returnMsMax: number
@@ -33,10 +29,10 @@ export class RoutingBatcher<Request extends BatchedRequest> {
   readonly #rule: BatchingRule
   #waiting: Request[] = []
 
-  /** @param returnMsMax see `BatchingOptions`. While the cluster has no queueing delay, it also limits the whole wait */
-  constructor(returnMsMax: number) {
+  /** See `BatchingOptions`. While the cluster has no queueing delay, `returnMsMax` also limits the whole wait. */
+  constructor(returnMsMax: number, batchSizeMax: number) {
     this.#returnMsMax = returnMsMax
-    this.#rule = new BatchingRule({ ...BATCHING, returnMsMax })
+    this.#rule = new BatchingRule({ clientCountMin: CLIENT_COUNT_MIN, batchSizeMax, returnMsMax })
   }
 
   get waitingCount(): number {
@@ -53,9 +49,9 @@ export class RoutingBatcher<Request extends BatchedRequest> {
     this.#rule.setWaiting(this.#waiting.push(request), waitMsMax, nowMs)
   }
 
-  /** To be called when a request that `take` has returned gets its response. */
-  finish(request: Request, nowMs: number): void {
-    this.#queueing.add(request.partition, nowMs - request.batchedAtMs, nowMs)
+  /** To be called when a request that `take` has returned gets its response from a partition or a node. */
+  finish(request: Request, destination: unknown, nowMs: number): void {
+    this.#queueing.add(destination, nowMs - request.batchedAtMs, nowMs)
     if (request.batch === this.#rule.batch) this.#rule.finish(1, nowMs)
   }
 

@@ -59,6 +59,9 @@ const LIBRARY_EXPORTS = 'src/client/database/public.ts'
 
 const PORTABLE_FILES = [
   'src/base/backoff.ts',
+  'src/base/batching-rule.ts',
+  'src/base/queueing-estimate.ts',
+  'src/base/routing-batcher.ts',
   'src/base/closest.ts',
   'src/base/errors.ts',
   'src/base/semaphore.ts',

@@ -1,4 +1,3 @@
-import { toPartitionId } from '../../src/base/index.js'
 import { BATCH_WAIT_MS_MAX, RoutingBatcher } from '../../src/base/routing-batcher.js'
 import type { BatchedRequest } from '../../src/base/routing-batcher.js'
 import { expect, suite } from '../harness.js'
@@ -6,7 +5,7 @@ import { expect, suite } from '../harness.js'
 const RETURN_MS = 4
 
 class SimulatedClientPool {
-  readonly batcher = new RoutingBatcher<BatchedRequest>(RETURN_MS)
+  readonly batcher = new RoutingBatcher<BatchedRequest>(RETURN_MS, 256)
   readonly inFlight: BatchedRequest[] = []
   nowMs = 0
 
@@ -31,15 +30,14 @@ class SimulatedClientPool {
   send(count: number, afterMs = 0): number {
     const before = this.inFlight.length
     this.nowMs += afterMs
-    for (let at = 0; at < count; at++)
-      this.batcher.add({ partition: toPartitionId(0), batch: 0, batchedAtMs: 0 }, this.nowMs)
+    for (let at = 0; at < count; at++) this.batcher.add({ batch: 0, batchedAtMs: 0 }, this.nowMs)
     this.batcher.take(this.inFlight, this.nowMs)
     return this.inFlight.length - before
   }
 
   finish(count: number, afterMs = 1): this {
     this.nowMs += afterMs
-    for (const request of this.inFlight.splice(0, count)) this.batcher.finish(request, this.nowMs)
+    for (const request of this.inFlight.splice(0, count)) this.batcher.finish(request, 0, this.nowMs)
     return this
   }
 }

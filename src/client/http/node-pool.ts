@@ -163,6 +163,10 @@ export class NodePool {
     return typeof this.#token === 'function'
   }
 
+  get hasSeveralMasters(): boolean {
+    return this.#router.hasSeveralMasters
+  }
+
   /** The node for the next request. */
   get current(): Node {
     return this.#current

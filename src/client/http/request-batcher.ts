@@ -1,5 +1,7 @@
 /** Batches transactions into requests to `/v1/transactions` (`DESIGN.md`, "Request batching"). */
 import { DEADLINE_MS, DEADLINE_MS_MAX, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/limits.js'
+import { RoutingBatcher } from '../../base/routing-batcher.js'
+import type { BatchedRequest } from '../../base/routing-batcher.js'
 import {
   abortError,
   after,
@@ -46,7 +48,7 @@ const BEGUN_LENGTH_MAX = 8 * 1024 * 1024
 const SWEEP_MS_MIN = 20
 const JSON_TYPE = { 'content-type': 'application/json' }
 
-interface Call {
+interface Call extends BatchedRequest {
   /** The transaction, encoded as JSON, without its slot, sequence number and deadline. */
   readonly json: string
   readonly length: number
@@ -108,6 +110,10 @@ export class RequestBatcher {
   readonly #session: IdempotencySession
   readonly #pending = new Set<Call>()
   readonly #lanes = new Map<number, Lane>()
+  /** With several masters, new reads and new writes wait here before they enter their lanes. */
+  readonly #reads = new RoutingBatcher<Call>(0, IN_FLIGHT_COUNT_MAX / 2)
+  readonly #writes = new RoutingBatcher<Call>(0, IN_FLIGHT_COUNT_MAX / 2)
+  #cancelRelease = (): void => {}
   #requestCount = 0
   #inFlightCount = 0
   #inFlightLength = 0
@@ -163,12 +169,15 @@ export class RequestBatcher {
         slot: -1,
         sequence: 0,
         deadlineMs: 0,
-        flight: undefined
+        flight: undefined,
+        batch: 0,
+        batchedAtMs: 0
       }
       if (this.#pending.size === 0) this.#movedAtMs = Infinity
       this.#pending.add(call)
       this.#sweepBy(attempts.endMs)
-      this.#laneOf(call).fresh.push(call)
+      if (this.#nodes.hasSeveralMasters) this.#batcherOf(call).add(call, nowMs())
+      else this.#laneOf(call).fresh.push(call)
       this.#flushSoon()
       if (signal !== undefined)
         call.stopListening = onAbort(signal, () => {
@@ -183,12 +192,29 @@ export class RequestBatcher {
     return lane
   }
 
+  #batcherOf({ slots }: Call): RoutingBatcher<Call> {
+    return slots === undefined ? this.#reads : this.#writes
+  }
+
+  /** Moves the calls whose batch is due into their lanes. */
+  #release(now: number): void {
+    const due: Call[] = []
+    this.#reads.take(due, now)
+    this.#writes.take(due, now)
+    for (const call of due) this.#laneOf(call).fresh.push(call)
+    const waitMs = Math.min(this.#reads.nextDeadlineMs, this.#writes.nextDeadlineMs) - now
+    this.#cancelRelease()
+    if (waitMs <= 0) this.#flushSoon()
+    else this.#cancelRelease = after(waitMs, () => this.#flushSoon())
+  }
+
   #flushSoon(): void {
-    if (this.#isFlushDue || this.#lanes.size === 0) return
+    if (this.#isFlushDue || this.#lanes.size + this.#reads.waitingCount + this.#writes.waitingCount === 0) return
     this.#isFlushDue = true
     afterTick(() => {
       this.#isFlushDue = false
       this.#movedAtMs = Math.min(this.#movedAtMs, nowMs())
+      this.#release(nowMs())
       for (const [key, lane] of [...this.#lanes].sort(([one], [other]) => one - other)) {
         while (this.#requestCount < REQUEST_COUNT_MAX) {
           const batches = this.#take(lane)
@@ -314,10 +340,13 @@ export class RequestBatcher {
     // Look up the calls of all lines before resolving any. A malformed line then throws while every call is still
     // attached to the HTTP request, so that all of them fail or are retried with that request.
     const responded = responses.map((json) => calls[readNumber(json, 'index')])
+    const now = nowMs()
     for (const [index, json] of responses.entries()) {
       const call = responded[index]
       if (call?.flight !== flight) continue
       detachCall(call)
+      if (call.batch > 0) this.#batcherOf(call).finish(call, flight.url, now)
+      call.batch = 0
       try {
         call.resolve(json)
         this.#settle(call)

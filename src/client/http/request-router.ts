@@ -37,6 +37,7 @@ interface NodeState {
 
 /** Routes calls only to nodes that have passed a check in the background, so that no call waits for a bad address. */
 export class RequestRouter<Node extends object> {
+  hasSeveralMasters = false
   readonly #host: RouterHost<Node>
   readonly #states = new WeakMap<Node, NodeState>()
   /** Makes different clients read from different replicas. */
@@ -50,6 +51,7 @@ export class RequestRouter<Node extends object> {
   /** @param routes in the order of their buckets */
   update(routes: ReadonlyArray<Route<Node>>): void {
     this.#byBucket = []
+    this.hasSeveralMasters = new Set(routes.map(({ nodes }) => nodes[0])).size > 1
     const readCounts = new Map<Node | undefined, number>()
     const countOf = (node: Node): number => readCounts.get(node) ?? 0
     for (const { lastBucket, nodes } of routes) {

@@ -5,6 +5,8 @@ import type { ClientRequest } from './client-request.js'
 
 /** After this many consecutive requests to the same master, all requests are assumed to go there. */
 const STREAK_LENGTH_MIN = 256
+/** The fixed cost of a batch of this many requests is negligible, so it need not wait for the previous batch. */
+const BATCH_SIZE_MAX = 256
 
 /**
  * Detects that all recent requests went to the same master. Batching is then unnecessary, because they share network
@@ -31,7 +33,7 @@ class SingleMasterDetector {
  */
 export class RequestBatchPolicy {
   readonly #isEnabled: boolean
-  readonly #reads = new RoutingBatcher<ClientRequest>(0)
+  readonly #reads = new RoutingBatcher<ClientRequest>(0, BATCH_SIZE_MAX)
   readonly #writes: RoutingBatcher<ClientRequest>
   readonly #readStreak = new SingleMasterDetector()
   readonly #writeStreak = new SingleMasterDetector()
@@ -39,7 +41,7 @@ export class RequestBatchPolicy {
   /** @param commitDelayMsMax how long a request may be delayed for batching (see `NodeTuning`); 0 turns batching off */
   constructor(commitDelayMsMax: number) {
     this.#isEnabled = commitDelayMsMax > 0
-    this.#writes = new RoutingBatcher(commitDelayMsMax)
+    this.#writes = new RoutingBatcher(commitDelayMsMax, BATCH_SIZE_MAX)
   }
 
   get waitingCount(): number {
@@ -82,7 +84,8 @@ export class RequestBatchPolicy {
 
   /** To be called when any request gets its response. */
   finish(request: ClientRequest, nowMs: number): void {
-    if (request.isBatched) (request.write === undefined ? this.#reads : this.#writes).finish(request, nowMs)
+    if (request.isBatched)
+      (request.write === undefined ? this.#reads : this.#writes).finish(request, request.partition, nowMs)
     if (isPointRead(request)) this.#readStreak.record(request)
     else if (isSmallWrite(request)) this.#writeStreak.record(request)
   }

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { connect } from '../../../src/client.js'
 import type { ConnectOptions, Database } from '../../../src/client.js'
 import { bucketOf } from '../../../src/core/placement/index.js'
@@ -13,6 +14,7 @@ class FakeCluster {
   groups = ['bac', 'def']
   /** What a host does instead of its normal response. */
   readonly faults = new Map<string, (path: string) => Promise<Response> | undefined>()
+  delayMs: ((host: string) => number) | undefined
   readonly hostsWithToken = new Set<string>()
   readonly #requests: Array<{ readonly host: string; readonly keys: readonly string[] }> = []
 
@@ -57,6 +59,7 @@ class FakeCluster {
       transactions: Array<{ operations: Array<{ key: string }> }>
     }
     this.#requests.push({ host, keys: transactions.map(({ operations }) => operations[0]!.key) })
+    if (this.delayMs !== undefined) await sleep(this.delayMs(host))
     return new Response(transactions.map((_, index) => `{"index":${index},"revision":1,"results":[{}]}\n`).join(''))
   }
 }
@@ -74,6 +77,19 @@ suite('routing', ({ test }) => {
     expect.is(await cluster.trace((key) => db.set(key, '')), 'a01', 'no call waits for the check of a node')
     await cluster.waitForTrace('b0 d1', (key) => db.set(key, ''))
     expect.is(await cluster.trace((key) => db.get(key), KEYS.filter(halfOf).slice(0, 1)), 'd1')
+  })
+
+  test('batches the calls that follow the responses of different masters', async () => {
+    const cluster = new FakeCluster()
+    const db = await cluster.connect()
+    const write = (key: string): Promise<unknown> => db.set(key, '')
+    await cluster.waitForTrace('b0 d1', write)
+    // Calls wait only if the client has seen queueing delay.
+    cluster.delayMs = (host) => (host === 'b' ? 20 : 45)
+    for (let round = 0; round < 5; round++) await cluster.trace(write)
+    const writeTwice = (key: string): Promise<unknown> =>
+      write(key).then(() => write(KEYS[(KEYS.indexOf(key) + 1) % KEYS.length]!))
+    await cluster.waitForTrace('b0 b0 d1 d1', writeTwice)
   })
 
   test('spreads the reads of several clients over the replicas, but keeps local ones at a replica that was given', async () => {
