@@ -52,13 +52,11 @@ export class RequestRouter<Node extends object> {
   update(routes: ReadonlyArray<Route<Node>>): void {
     this.#byBucket = []
     this.hasSeveralMasters = new Set(routes.map(({ nodes }) => nodes[0])).size > 1
-    const readCounts = new Map<Node | undefined, number>()
-    const countOf = (node: Node): number => readCounts.get(node) ?? 0
+    const readers = new Set<Node | undefined>()
     for (const { lastBucket, nodes } of routes) {
       const usable = nodes.filter((node) => node !== undefined)
-      const rotated = usable.map((_, at) => usable[(at + this.#offset) % usable.length]!)
-      const [reader] = rotated.sort((a, b) => countOf(a) - countOf(b))
-      if (reader !== undefined) readCounts.set(reader, countOf(reader) + 1)
+      const reader = usable.find((node) => readers.has(node)) ?? usable[this.#offset % usable.length]
+      readers.add(reader)
       const entry = { nodes, reader }
       while (this.#byBucket.length <= lastBucket) this.#byBucket.push(entry)
     }
