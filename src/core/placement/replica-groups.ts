@@ -1,6 +1,6 @@
 import { balance } from './balance.js'
 import type { BalanceInput } from './balance.js'
-import { NO_ZONES, othersInZone, ZoneSpreadConstraint } from './zones.js'
+import { NO_ZONES, ZoneSpreadConstraint } from './zones.js'
 
 /** Disjoint lists of members. At rest, all replicas of a partition are in one of them (`DESIGN.md`, "Replica groups"). */
 export type ReplicaGroups<Member> = ReadonlyArray<readonly Member[]>
@@ -45,8 +45,11 @@ export function formGroups<Member>(
   // With so few partitions, `balance` gives each its own members anyway.
   if (count === 1 || count >= partitions.length) return [[...members]]
   const remaining = previous.map((group) => group.filter((member) => isMember.has(member)))
-  const largest = new Set([...remaining].sort((a, b) => b.length - a.length).slice(0, count))
-  const kept = remaining.filter((group) => largest.has(group))
+  // A group that has lost its only member of a zone is dissolved, rather than completed from another group.
+  const zoneCount = (group: readonly Member[]): number =>
+    Math.min(replicaCount, new Set(group.map((member) => zoneOf(member) ?? {})).size)
+  const ranked = [...remaining].sort((a, b) => zoneCount(b) - zoneCount(a) || b.length - a.length).slice(0, count)
+  const kept = remaining.filter((group) => ranked.includes(group))
   while (kept.length < count) kept.push([])
   const grouped = new Set(kept.flat())
   const ungrouped = members.filter((member) => !grouped.has(member))
@@ -60,13 +63,10 @@ export function formGroups<Member>(
   })
   const chosen = new Set(groups.flat())
   for (const [index, group] of kept.entries()) groups[index]!.push(...group.filter((member) => !chosen.has(member)))
-  for (const member of ungrouped.filter((each) => !chosen.has(each))) {
-    // Left-over members gather in one group, so that the next group can split from it with little data to copy.
-    const excess = ({ length }: readonly Member[]): number => Math.max(0, length + 2 - 2 * replicaCount)
-    const beside = (group: readonly Member[]): number => othersInZone(group, member, zoneOf)
-    const [best] = [...groups].sort((a, b) => excess(a) - excess(b) || beside(a) - beside(b) || b.length - a.length)
-    best!.push(member)
-  }
+  // Left-over members gather in one group, so that each needs little data, and the next group can split from it.
+  const excess = ({ length }: readonly Member[]): number => Math.max(0, length + 3 - 3 * replicaCount)
+  for (const member of ungrouped.filter((each) => !chosen.has(each)))
+    [...groups].sort((a, b) => excess(a) - excess(b) || b.length - a.length)[0]!.push(member)
   return groups.map((group) => members.filter((member) => group.includes(member)))
 }
 
