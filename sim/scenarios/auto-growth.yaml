@@ -1,11 +1,11 @@
 about: |-
   Given one node with partitions: auto under load,
-  when two more nodes join, then a fourth, and then five more,
-  then it keeps one partition for three members, splits into 16 for four and into 32 for nine, and balances by itself.
-nodes: 9
+  when two more nodes join, then a fourth, and then nine more,
+  then it keeps one partition for three members, splits into 16 for four and into 32 for 13, and balances by itself.
+nodes: 13
 auto: true
 replicas: 3
-joiners: [node2, node3, node4, node5, node6, node7, node8, node9]
+joiners: [node2, node3, node4, node5, node6, node7, node8, node9, node10, node11, node12, node13]
 tuning: {split-after: 3s, heartbeat: 200ms}
 clients: {rate: 10/s, keys: 50, retries: 2}
 steps:
@@ -20,6 +20,10 @@ steps:
   - {at: 18s, start: node7}
   - {at: 18s, start: node8}
   - {at: 18s, start: node9}
+  - {at: 18s, start: node10}
+  - {at: 18s, start: node11}
+  - {at: 18s, start: node12}
+  - {at: 18s, start: node13}
   - {at: 20s, check: {partitions: 32, within: 10s}}
 duration: 30s
 expect: {acknowledged-min: 100}

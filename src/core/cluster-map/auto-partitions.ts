@@ -3,13 +3,13 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
 
 /** The rules of `partitions: auto` (`src/node/coordinator/SCALING.md`, "Automatic partitions"). */
 
-/**
- * The number of partitions after the first automatic split. It is enough for eight members, so that a growing cluster
- * does not split again for each new one.
- */
+/** The partition count after the first automatic split. A growing cluster then need not split for each new member. */
 const FIRST_SPLIT_COUNT = 16
-/** The minimum partitions per member after an automatic split. With fewer, the replica groups get unequal shares. */
-const PARTITIONS_PER_MEMBER_MIN = 2
+/**
+ * The minimum partitions per member after an automatic split: four for a replica group of three. With fewer, the groups
+ * get unequal shares. With more, each batch of writes needs more log entries.
+ */
+const PARTITIONS_PER_MEMBER_MIN = 4 / 3
 
 /**
  * The partition count that `partitions: auto` chooses. It is 1 if there are no more members than `replicaCount`,

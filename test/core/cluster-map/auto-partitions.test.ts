@@ -51,9 +51,9 @@ function followed(map: ClusterMap): string {
 }
 
 suite('partitions: auto in the cluster map', ({ test }) => {
-  test('is one partition up to the replica count, and then at least 16 and two for each member', () => {
+  test('is one partition up to the replica count, and then at least 16 and four for three members', () => {
     expect.equal(
-      [1, 3, 4, 8, 9, 16, 17, 512].map((memberCount) => autoPartitionCount(memberCount, 3)),
+      [1, 3, 4, 12, 13, 24, 25, 512].map((memberCount) => autoPartitionCount(memberCount, 3)),
       [1, 1, 16, 16, 32, 32, 64, 1024]
     )
   })
