@@ -54,17 +54,15 @@ export class RequestQueue implements ReplicaListener {
 
   /** Whether there are waiting requests, which the owner has to submit or time out. */
   get isBusy(): boolean {
-    const { writes } = this
-    return (
-      writes.waitingCount > 0 ||
-      writes.programs.count > 0 ||
-      writes.heldCount > 0 ||
-      this.locks.count > 0 ||
-      this.reads.workCount > 0
-    )
+    return this.writes.waitingCount > 0 || this.reads.workCount > 0 || this.needsPolling
   }
 
-  /** Makes the owner handle this queue in every turn, until `isBusy` is false. */
+  /** Whether a request waits for something other than the next batch of writes or a read index. */
+  get needsPolling(): boolean {
+    return this.programs.count + this.writes.heldCount + this.locks.count + this.reads.waitingCount > 0
+  }
+
+  /** Makes the owner visit this queue. */
   markBusy(): void {
     this.#owner.busy(this)
   }

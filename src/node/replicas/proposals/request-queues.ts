@@ -44,8 +44,11 @@ export class RequestQueues implements RequestQueueOwner {
   readonly #commit: GroupCommit
   readonly commitDelay: CommitDelay
   readonly #queues = new Map<PartitionId, RequestQueue>()
-  /** The queues with waiting requests. */
+  /** The queues that the next turn visits. */
   readonly #busy = new Set<RequestQueue>()
+  /** The queues that no turn visits until they get input or the next batch is due, with their numbers of writes. */
+  readonly #suspended = new Map<RequestQueue, number>()
+  #suspendedWriteCount = 0
   /**
    * The queues whose programs could not run when this turn's writes were submitted, because the partition's log was not
    * fully applied.
@@ -93,6 +96,12 @@ export class RequestQueues implements RequestQueueOwner {
 
   busy(queue: RequestQueue): void {
     this.#busy.add(queue)
+    this.#suspendedWriteCount -= this.#suspended.get(queue) ?? 0
+    this.#suspended.delete(queue)
+  }
+
+  #resumeAll(): void {
+    for (const queue of this.#suspended.keys()) this.busy(queue)
   }
 
   open(machine: KvMachine): RequestQueue {
@@ -111,7 +120,7 @@ export class RequestQueues implements RequestQueueOwner {
    * one fsync instead of several.
    */
   submit(nowMs: number): void {
-    let writesWaiting = 0
+    let writesWaiting = this.#suspendedWriteCount
     this.#holdEndsMs = Infinity
     this.longPrograms.poll()
     this.#releaseBlocks(nowMs)
@@ -126,7 +135,11 @@ export class RequestQueues implements RequestQueueOwner {
     }
     const submitsWrites =
       !this.commitDelay.holds(writesWaiting, this.#commit.flushingSinceMs, nowMs) && writesWaiting > 0
-    if (submitsWrites) this.commitDelay.begin()
+    const maySuspend = !submitsWrites && this.#holdEndsMs === Infinity
+    if (submitsWrites) {
+      this.commitDelay.begin()
+      this.#resumeAll()
+    }
     for (const queue of this.#busy) {
       const hasWrites = submitsWrites && queue.writes.waitingCount > 0
       if (hasWrites || queue.reads.waitingCount > 0) queue.replica.tick(nowMs) // an idle replica's clock is out of date
@@ -137,6 +150,11 @@ export class RequestQueues implements RequestQueueOwner {
       if (queue.programs.count > 0) this.#followPrograms(queue, nowMs)
       queue.reads.submit(nowMs)
       if (!queue.isBusy) this.#busy.delete(queue)
+      else if (maySuspend && !queue.needsPolling) {
+        this.#busy.delete(queue)
+        this.#suspended.set(queue, queue.writes.waitingCount)
+        this.#suspendedWriteCount += queue.writes.waitingCount
+      }
     }
   }
 
@@ -201,19 +219,17 @@ export class RequestQueues implements RequestQueueOwner {
   /** Times out the requests whose deadline has passed. */
   expire(nowMs: number): void {
     this.backgroundThrottle.tick(nowMs)
+    this.#resumeAll()
     for (const queue of this.#busy) queue.expire(nowMs)
     if (nowMs < this.#expireProposedAtMs) return
     this.#expireProposedAtMs = nowMs + EXPIRE_PROPOSED_EVERY_MS
     for (const queue of this.#queues.values()) queue.writes.expireProposed(nowMs)
   }
 
-  /**
-   * The number of requests that wait in this node's queues, and the number of queues that are busy and so are visited
-   * in every turn.
-   */
+  /** The number of requests that wait in this node's queues, and the numbers of those queues. */
   get inFlight(): Readonly<Record<string, number>> {
     let work = 0
     for (const queue of this.#queues.values()) work += queue.workCount
-    return { partitionWork: work, partitionsBusy: this.#busy.size }
+    return { partitionWork: work, partitionsBusy: this.#busy.size, partitionsSuspended: this.#suspended.size }
   }
 }
