@@ -10,6 +10,8 @@ export interface RoutingView {
   readonly locations: ReplicaLocations
   /** For each partition without a replica here, the peer that last served a request or was named as the master. */
   readonly hints: ReadonlyMap<PartitionId, PeerId>
+  /** The same for reads that are spread over the replicas (`ClientRequest.isSpread`). */
+  readonly readHints: ReadonlyMap<PartitionId, PeerId>
 }
 
 /** Whether a read may be served from a replica's applied state, without asking the master. */
@@ -48,9 +50,9 @@ export function chooseTarget(
  * unknown, disconnected or has just failed this request, the connected replicas are tried in turn. If none is
  * connected, all replicas are tried in turn.
  */
-function choosePeer({ partition, attempts, target }: ClientRequest, view: RoutingView): PeerId | undefined {
-  const { transport } = view.node
-  const hint = view.hints.get(partition)
+function choosePeer({ partition, attempts, target, isSpread }: ClientRequest, view: RoutingView): PeerId | undefined {
+  const { cluster, transport } = view.node
+  const hint = (isSpread ? view.readHints : view.hints).get(partition)
   // If a replica has just named the master, the request is sent there even if the master is not connected yet.
   const isJustNamed = attempts === 0 && target !== undefined
   if (hint !== undefined && (isJustNamed || ((attempts === 0 || hint !== target) && transport.isConnected(hint))))
@@ -58,5 +60,9 @@ function choosePeer({ partition, attempts, target }: ClientRequest, view: Routin
   const peers = view.locations.peersOf(partition)
   const connected = peers.filter((peer) => transport.isConnected(peer))
   const candidates = connected.length > 0 ? connected : peers
-  return candidates[attempts % Math.max(1, candidates.length)]
+  if (!isSpread) return candidates[attempts % Math.max(1, candidates.length)]
+  // The other members take the replicas in turn, each the same one for all partitions of a replica group.
+  const others = cluster.map?.members.filter(({ peer }) => peer === undefined || !peers.includes(peer)) ?? []
+  const rank = 1 + others.findIndex(({ id }) => id === cluster.selfMember)
+  return [...candidates].sort()[(attempts + rank) % Math.max(1, candidates.length)]
 }

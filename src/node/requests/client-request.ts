@@ -100,6 +100,8 @@ export class ClientRequest implements PendingRead, PendingWrite {
   readonly consistency: Consistency
   /** Whether a slave has redirected this read to the master, as it does for locked keys and long programs. */
   needsMaster = false
+  /** Whether this is a read of a loaded node, which is forwarded to a replica that need not be the master. */
+  isSpread = false
   /** The time at which the request times out. Only `BusyPartitionTracker` postpones it. */
   deadlineMs: number
   readonly timeoutMs: number

@@ -47,6 +47,10 @@ import type { RequestResult } from '../replicas/proposals/pending-request.js'
 const REDIRECTS_AT_ONCE_MAX = 4
 /** Milliseconds between two checks for requests that were forwarded to a node that is no longer the master. */
 const CHECK_EVERY_MS = 100
+/** With fewer requests in flight, forwarded reads go to the masters, which saves a round trip. */
+const SPREAD_REQUEST_COUNT_MIN = 64
+/** Reads that have moved to another replica after a failure return to the first choice within this many ms. */
+const SPREAD_AGAIN_MS = 10_000
 
 /**
  * Takes clients' requests and routes each to a replica of its key's partition, here or one hop away. A request is
@@ -65,6 +69,8 @@ export class Gateway implements RequestOwner {
   readonly #writes = new OpenRequestRingBuffer<ClientRequest>()
   readonly #forwarded: ForwardedRequestTracker
   readonly #hints = new Map<PartitionId, PeerId>()
+  readonly #readHints = new Map<PartitionId, PeerId>()
+  #spreadAtMs = 0
   /** Requests that have to be routed in the next iteration of the node's main loop. */
   #idle: ClientRequest[] = []
   readonly #unrouted: UnroutedRequestQueue<ClientRequest>
@@ -84,7 +90,7 @@ export class Gateway implements RequestOwner {
     this.self = peer
     this.generation = node.boot.generation
     this.#node = node
-    this.#view = { node, locations, hints: this.#hints }
+    this.#view = { node, locations, hints: this.#hints, readHints: this.#readHints }
     this.busy = new BusyPartitionTracker(tuning.renewedTimeoutMsMin)
     this.#forwarded = new ForwardedRequestTracker(node, locations, this.busy)
     this.#unrouted = new UnroutedRequestQueue(tuning.unroutedBytesMax)
@@ -321,6 +327,7 @@ export class Gateway implements RequestOwner {
     if (write !== undefined && this.#node.options.hasNoReplicas === true) request.beganMs = this.#beganMs(nowMs)
     this.#deadlines.add(request)
     if (!this.batches.add(request, nowMs)) this.#idle.push(request)
+    else request.isSpread = write === undefined && this.admission.counts.waiting >= SPREAD_REQUEST_COUNT_MIN
     return request
   }
 
@@ -470,6 +477,13 @@ export class Gateway implements RequestOwner {
       if (this.#forwarded.waitsAtFormerMaster(request)) this.#abandon(request, 'the partition has another master now')
     }
     this.#forwarded.inquire(nowMs)
+    if (nowMs < this.#spreadAtMs) return
+    this.#spreadAtMs = nowMs + SPREAD_AGAIN_MS
+    this.#readHints.clear()
+  }
+
+  #hintsOf({ isSpread }: ClientRequest): Map<PartitionId, PeerId> {
+    return isSpread ? this.#readHints : this.#hints
   }
 
   /**
@@ -512,7 +526,7 @@ export class Gateway implements RequestOwner {
     // The request was completed in the meantime, or was never sent to this peer.
     if (request === undefined || request.target !== from || !matchesRequest(response, request)) return
     this.#forwarded.delete(request)
-    if (response.kind !== 'failed') remember(this.#hints, request.partition, from)
+    if (response.kind !== 'failed') remember(this.#hintsOf(request), request.partition, from)
     if (request.tracer !== undefined) request.tracer.remote = response.trace
     this.onSettled(request, response)
   }
@@ -532,12 +546,12 @@ export class Gateway implements RequestOwner {
     const { delayMs, hint, mayHaveWritten, failure, describe } = RETRY_RULES[code]
     const named = hint === 'follow' && master !== undefined ? this.#node.cluster.peerOf(master) : undefined
     if (named !== undefined && named !== request.target && named !== this.self) {
-      remember(this.#hints, request.partition, named)
+      remember(this.#hintsOf(request), request.partition, named)
       request.attempts = 0
       const shouldPause = ++request.redirects % REDIRECTS_AT_ONCE_MAX === 0
       return this.#retry(request, reason, shouldPause ? this.#nowMs + delayMs : 0)
     }
-    if (hint !== undefined) this.#hints.delete(request.partition)
+    if (hint !== undefined) this.#hintsOf(request).delete(request.partition)
     if (mayHaveWritten && request.write !== undefined) request.uncertain = true
     const detail = failure?.(request, reason, this.#view)
     if (detail !== undefined) this.#finish(request, { kind: 'failed', detail })

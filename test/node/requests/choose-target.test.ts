@@ -7,6 +7,7 @@ import { peerOf } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 
 const [SELF, MASTER, SLAVE] = [peerOf(1), peerOf(2), peerOf(3)]
+const [FIRST, SECOND] = [MASTER, SLAVE].sort() as [PeerId, PeerId]
 const partition = toPartitionId(0)
 const WRITE = { write: { op: 'delete', key: Buffer.from('k') } } as const
 const LOCAL = { consistency: 'local' } as const
@@ -16,24 +17,26 @@ interface Situation {
   readonly replica?: object | null
   readonly isNew?: boolean
   readonly hint?: PeerId
+  readonly selfMember?: number
   readonly connected?: readonly PeerId[]
 }
 
 function targetOf(request: Partial<ClientRequest>, situation: Situation): string | undefined {
-  const { replica, isNew = false, hint, connected = [MASTER, SLAVE] } = situation
+  const { replica, isNew = false, hint, selfMember, connected = [MASTER, SLAVE] } = situation
   const queue = {
     replica: { serves: true, group: { isMember: true }, isMaster: false, master: toMemberId(2), ...replica },
     reads: { isNew: () => isNew, sendsReadsToMaster: () => false }
   }
   const view = {
     node: {
-      cluster: { peerOf },
+      cluster: { peerOf, selfMember, map: { members: [1, 2, 3, 4].map((id) => ({ id, peer: peerOf(id) })) } },
       options: { peer: SELF },
       replicas: { queueAt: () => (replica === null ? undefined : queue) },
       transport: { isConnected: (peer: PeerId) => connected.includes(peer) }
     },
     locations: { peersOf: () => [SLAVE, MASTER] },
-    hints: new Map(hint === undefined ? [] : [[partition, hint]])
+    hints: new Map(hint === undefined ? [] : [[partition, hint]]),
+    readHints: new Map()
   } as unknown as RoutingView
   const target = chooseTarget({ partition, attempts: 0, ...request } as ClientRequest, view, 0)
   return typeof target === 'object' ? 'here' : target
@@ -57,7 +60,10 @@ const ROWS: ReadonlyArray<readonly [string, Partial<ClientRequest>, Situation, s
     { replica: null, hint: MASTER, connected: [] },
     MASTER
   ],
-  ['a hint that has just failed is skipped', { target: SLAVE, attempts: 1 }, { replica: null, hint: SLAVE }, MASTER]
+  ['a hint that has just failed is skipped', { target: SLAVE, attempts: 1 }, { replica: null, hint: SLAVE }, MASTER],
+  ['a spread read ignores the hint', { isSpread: true }, { replica: null, hint: FIRST, selfMember: 1 }, SECOND],
+  ['the next member spreads to the next replica', { isSpread: true }, { replica: null, selfMember: 4 }, FIRST],
+  ['so does the next attempt', { isSpread: true, attempts: 1 }, { replica: null, selfMember: 1 }, FIRST]
 ]
 
 suite('the target of a request', ({ test }) => {
