@@ -30,8 +30,7 @@ export function ActivityView(): JSX.Element {
    */
   const [paused, setPaused] = useState<Report>()
   const [isLong, setIsLong] = useState(false)
-  const fullReport = paused ?? activity.data
-  const report = fullReport === undefined || isLong ? fullReport : shortenReport(fullReport)
+  const report = paused ?? activity.data
   return (
     <>
       {hasContact && <ErrorNotice error={activity.error} />}
@@ -48,34 +47,18 @@ export function ActivityView(): JSX.Element {
             </Button>
             <Button
               onClick={() => {
-                setPaused(paused === undefined ? fullReport : undefined)
+                setPaused(paused === undefined ? report : undefined)
               }}
             >
               {paused === undefined ? 'Pause the lists' : 'Resume the lists'}
             </Button>
           </div>
-          <div class="columns activity-lists">
-            <HotKeys report={report} />
-            <SlowKeys report={report} />
-            <HotPartitions report={report} />
-            <SlowPartitions report={report} />
-          </div>
+          <Rankings report={report} rowCount={isLong ? Infinity : SHORT_LIST_COUNT} />
           <ByNode report={report} />
         </>
       )}
     </>
   )
-}
-
-function shortenReport(report: Report): Report {
-  const top = <Row,>(rows: readonly Row[]): Row[] => rows.slice(0, SHORT_LIST_COUNT)
-  return {
-    ...report,
-    hotKeys: top(report.hotKeys),
-    slowKeys: top(report.slowKeys),
-    hotPartitions: top(report.hotPartitions),
-    slowPartitions: top(report.slowPartitions)
-  }
 }
 
 const IDLE = 'No requests in this time.'
@@ -124,82 +107,40 @@ const PARTITION_COLUMNS: ReadonlyArray<Column<{ readonly partition: number }>> =
   { title: 'Master', cell: ({ partition }) => <MasterOf partition={partition} /> }
 ]
 
-function HotKeys({ report }: { readonly report: Report }): JSX.Element {
-  const rows = report.hotKeys
-  return (
-    <Card title="Hottest keys" actions={remark(`${spanOf(report)}, estimated from a sample`)}>
-      <Table
-        label="Keys by requests"
-        rows={rows}
-        keyOf={idOf}
-        empty={IDLE}
-        columns={[
-          { title: 'Key', cell: keyLink },
-          { title: 'Partition', cell: ({ partition }) => partition, isNumber: true },
-          barColumn('Per second', rows, (row) => row.perSecond)
-        ]}
-      />
+function Rankings({ report, rowCount }: { readonly report: Report; readonly rowCount: number }): JSX.Element {
+  const { hotKeys, slowKeys, hotPartitions, slowPartitions } = report
+  const ranking = <Row,>(
+    [title, label, note = '']: readonly [string, string, string?],
+    rows: readonly Row[],
+    keyOf: (row: Row) => string | number,
+    columns: ReadonlyArray<Column<Row>>
+  ): JSX.Element => (
+    <Card title={title} actions={remark(spanOf(report) + note)}>
+      <Table label={label} rows={rows.slice(0, rowCount)} keyOf={keyOf} empty={IDLE} columns={columns} />
     </Card>
   )
-}
-
-function SlowKeys({ report }: { readonly report: Report }): JSX.Element {
-  const rows = report.slowKeys
   return (
-    <Card title="Slowest keys" actions={remark(spanOf(report))}>
-      <Table
-        label="Keys by their slowest request"
-        rows={rows}
-        keyOf={(row) => `${idOf(row)} ${row.kind} ${row.node}`}
-        empty={IDLE}
-        columns={[
-          { title: 'Key', cell: keyLink },
-          {
-            title: 'Request',
-            cell: ({ kind, node, agoSeconds }) => (
-              <small class="muted">
-                {kind} on {node}, {Math.round(agoSeconds)} s ago
-              </small>
-            )
-          },
-          { title: 'Took', cell: ({ ms }) => formatMs(ms), isNumber: true }
-        ]}
-      />
-    </Card>
-  )
-}
-
-function HotPartitions({ report }: { readonly report: Report }): JSX.Element {
-  const rows = report.hotPartitions
-  return (
-    <Card title="Hottest partitions" actions={remark(spanOf(report))}>
-      <Table
-        label="Partitions by requests"
-        rows={rows}
-        keyOf={({ partition }) => partition}
-        empty={IDLE}
-        columns={[...PARTITION_COLUMNS, barColumn('Per second', rows, (row) => row.perSecond)]}
-      />
-    </Card>
-  )
-}
-
-function SlowPartitions({ report }: { readonly report: Report }): JSX.Element {
-  const rows = report.slowPartitions
-  return (
-    <Card title="Slowest partitions" actions={remark(spanOf(report))}>
-      <Table
-        label="Partitions by latency"
-        rows={rows}
-        keyOf={({ partition }) => partition}
-        empty={IDLE}
-        columns={[
-          ...PARTITION_COLUMNS,
-          { title: 'Slowest', cell: ({ maxMs }) => formatMs(maxMs), isNumber: true },
-          barColumn('Mean', rows, (row) => row.meanMs, formatMs)
-        ]}
-      />
-    </Card>
+    <div class="columns activity-lists">
+      {ranking(['Hottest keys', 'Keys by requests', ', estimated from a sample'], hotKeys, idOf, [
+        { title: 'Key', cell: keyLink },
+        { title: 'Partition', cell: ({ partition }) => partition, isNumber: true },
+        barColumn('Per second', hotKeys, (row) => row.perSecond)
+      ])}
+      {ranking(['Slowest keys', 'Keys by their slowest request'], slowKeys, (row) => idOf(row) + row.kind + row.node, [
+        { title: 'Key', cell: keyLink },
+        { title: 'Request', cell: (row) => remark(`${row.kind} on ${row.node}, ${Math.round(row.agoSeconds)} s ago`) },
+        { title: 'Took', cell: ({ ms }) => formatMs(ms), isNumber: true }
+      ])}
+      {ranking(['Hottest partitions', 'Partitions by requests'], hotPartitions, ({ partition }) => partition, [
+        ...PARTITION_COLUMNS,
+        barColumn('Per second', hotPartitions, (row) => row.perSecond)
+      ])}
+      {ranking(['Slowest partitions', 'Partitions by latency'], slowPartitions, ({ partition }) => partition, [
+        ...PARTITION_COLUMNS,
+        { title: 'Slowest', cell: ({ maxMs }) => formatMs(maxMs), isNumber: true },
+        barColumn('Mean', slowPartitions, (row) => row.meanMs, formatMs)
+      ])}
+    </div>
   )
 }
 
