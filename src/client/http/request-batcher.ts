@@ -44,6 +44,8 @@ const REQUEST_COUNT_MAX = 64
 /** The maximum number of calls in flight. By default, a node accepts 10,000 from all its clients together. */
 const IN_FLIGHT_COUNT_MAX = 2000
 const BEGUN_LENGTH_MAX = 8 * 1024 * 1024
+/** Longer calls take no part in batching across masters, because the short ones would wait for them. */
+const SHORT_CALL_LENGTH_MAX = 16 * 1024
 /** The minimum interval between two sweeps for timed-out calls, in ms. */
 const SWEEP_MS_MIN = 20
 const JSON_TYPE = { 'content-type': 'application/json' }
@@ -176,7 +178,8 @@ export class RequestBatcher {
       if (this.#pending.size === 0) this.#movedAtMs = Infinity
       this.#pending.add(call)
       this.#sweepBy(attempts.endMs)
-      if (this.#nodes.hasSeveralMasters) this.#batcherOf(call).add(call, nowMs())
+      if (this.#nodes.hasSeveralMasters && json.length <= SHORT_CALL_LENGTH_MAX)
+        this.#batcherOf(call).add(call, nowMs())
       else this.#laneOf(call).fresh.push(call)
       this.#flushSoon()
       if (signal !== undefined)

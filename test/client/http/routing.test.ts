@@ -79,7 +79,7 @@ suite('routing', ({ test }) => {
     expect.is(await cluster.trace((key) => db.get(key), KEYS.filter(halfOf).slice(0, 1)), 'd1')
   })
 
-  test('batches the calls that follow the responses of different masters', async () => {
+  test('batches the calls that follow the responses of different masters, unless they are large', async () => {
     const cluster = new FakeCluster()
     const db = await cluster.connect()
     const write = (key: string): Promise<unknown> => db.set(key, '')
@@ -87,9 +87,10 @@ suite('routing', ({ test }) => {
     // Calls wait only if the client has seen queueing delay.
     cluster.delayMs = (host) => (host === 'b' ? 20 : 45)
     for (let round = 0; round < 5; round++) await cluster.trace(write)
-    const writeTwice = (key: string): Promise<unknown> =>
-      write(key).then(() => write(KEYS[(KEYS.indexOf(key) + 1) % KEYS.length]!))
-    await cluster.waitForTrace('b0 b0 d1 d1', writeTwice)
+    const writeTwice = (value: string) => (key: string) =>
+      db.set(key, value).then(() => db.set(KEYS[(KEYS.indexOf(key) + 1) % KEYS.length]!, value))
+    await cluster.waitForTrace('b0 b0 d1 d1', writeTwice(''))
+    await cluster.waitForTrace('b0 b0 b0 d1 d1 d1', writeTwice('x'.repeat(17_000)), KEYS.slice(0, 12))
   })
 
   test('spreads the reads of several clients over the replicas, but keeps local ones at a replica that was given', async () => {
