@@ -21,7 +21,7 @@ async function post(bed: Testbed, path: string): Promise<void> {
 /** Waits until each partition has its preferred master, and each node its share of them. */
 export const waitForMasters = (bed: Testbed): Promise<void> =>
   bed.waitUntil('every node has its share of the masters', async () => {
-    const names = bed.nodes.map(({ name }) => name)
+    const names = await Promise.all(bed.urls.map(async (url) => (await getStatus(url)).name))
     for (const { url } of bed.nodes) {
       assert.equal(findBalanceViolation(await getPlacement(url), names, bed.topology.replicas ?? 3), undefined)
       assert.ok((await getPartitions(url)).every(({ master, preferred }) => master === preferred))
