@@ -233,12 +233,15 @@ export class RollingDeployRunner {
    */
   #hasOtherFailure(): boolean {
     const machines = this.#machines
-    const isFailed = (member: MemberReport): boolean =>
-      !isPresent(member) && machines.some(({ name }) => name === member.name)
+    // A node that is not ready may only have started, so its view counts only for a machine that is really down.
+    const seesFailure = (node: VirtualNode): boolean => {
+      const failed = (isReady(node) ? machines : machines.filter(({ driver }) => !driver)).map(({ name }) => name)
+      return node.driver?.members().some((member) => !isPresent(member) && failed.includes(member.name)) === true
+    }
     return (
       machines.length < SAFE_COUNT ||
       [...this.#lost].some((name) => !this.#retired.has(name)) ||
-      machines.some(({ driver }) => driver?.readiness().ready === true && driver.members().some(isFailed))
+      machines.some(seesFailure)
     )
   }
 
