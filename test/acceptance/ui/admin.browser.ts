@@ -163,8 +163,8 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
   test('automatic splits are turned on and off, and a split under untagged transactions needs confirmation', async () => {
     const single = await startLocal(1, 1, [], 1)
     try {
-      const operations = Array.from({ length: 200 }, (_, at) => ({ op: 'set', key: `key${at}`, value: '' }))
-      const body = JSON.stringify({ transactions: [{ operations }] })
+      const operations = Array.from({ length: 100 }, (_, at) => ({ op: 'set', key: `key${at}`, value: '' }))
+      const body = JSON.stringify({ transactions: [{ operations }, { operations }] })
       await sendHttp(single.urls[0], 'POST', '/v1/transactions', body, { 'content-type': 'application/json' })
       await eventually('the preview warns', async () =>
         (await sendHttp(single.urls[0], 'GET', '/v1/cluster/plan?partitions=2')).body.includes('are slower')
