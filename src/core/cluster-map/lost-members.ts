@@ -15,7 +15,7 @@ import { hasSameReplicas } from './group-roles.js'
 import { memberById, partitionById } from './lookup.js'
 import { changed, reject, unchanged, type MapStep } from './map-step.js'
 import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember } from './member-steps.js'
-import { desiredShapeOf, goalOf, runningPlan } from './plan-commands.js'
+import { desiredShapeOf, goalOf, isInConfiguredGroup, runningPlan } from './plan-commands.js'
 
 /**
  * A recovery removes permanently lost members, and raises the map's epoch by `EPOCHS_AHEAD`. The removed members may in
@@ -48,7 +48,8 @@ export function applyLose(map: ClusterMap, id: MemberId): MapStep {
   if (member === undefined) return unchanged(map)
   if (stayingMembers(map).every((each) => each === member))
     return reject(map, 'placement_impossible', `${member.name} is the last member: without it there is no cluster`)
-  if (!isPlacedByFile(map, id)) {
+  // A member without a node needs no successor, so it may leave while the plan that takes its replicas still runs.
+  if (member.peer === undefined ? !isInConfiguredGroup(map, id) : !isPlacedByFile(map, id)) {
     return member.leaving && member.leavingProcess === undefined
       ? unchanged(map)
       : withMember(map, leavingMember(member, undefined))

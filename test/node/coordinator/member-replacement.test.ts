@@ -117,11 +117,9 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
           world.node('b').origin = changed
           world.crash('b')
           world.start('b')
-          expect.ok(
-            await world.until(() => mapOn(world, 'd').plan?.state === 'done', 60_000),
-            'the cluster follows the file'
-          )
-          expect.is(await leave(world, 'd', victim), undefined, 'the old name can be removed')
+          expect.ok(await world.until(() => mapOn(world, 'd').plan !== undefined, 60_000), 'the file is adopted')
+          expect.is(mapOn(world, 'd').plan?.state, 'running')
+          expect.is(await leave(world, 'd', victim), undefined, 'the old name can be removed while the plan runs')
         }
         const isHealthy = (): boolean =>
           status()?.ready === true && status()?.failureTolerance === 1 && mapOn(world, 'd').members.length === 3
