@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path'
 import { bucketOf, partitionOf } from '../../../src/core/placement/index.js'
+import { SLOT_COUNT } from '../../../src/server/redis/cluster/slot-map.js'
 import { installCondaPrograms } from '../../acceptance/fetched.js'
 import type { RunOptions } from '../../acceptance/matrix/options.js'
 import { eventually, freePorts, MAIN, temporaryDirectory } from '../../process/processes.js'
@@ -60,11 +61,14 @@ function httpLoad({ urls, masters }: Target, operation: Operation, connections: 
 const connectLoad = ({ urls }: Target, operation: Operation): Promise<Load> =>
   libraryLoad({ main: MAIN, url: urls[0]! }, operation, CONNECTIONS_PER_NODE * urls.length)
 
-/** valkey-benchmark rejects a cluster with a single master, so it then connects to that master as an ordinary client. */
+/**
+ * valkey-benchmark rejects a cluster with a single master, so it then connects to that master as an ordinary client.
+ * With `--cluster`, it uses `-r` keys in each slot. Both modes get the same number of keys.
+ */
 async function valkeyLoad({ urls, masters, firstClusterPort }: Target, operation: Operation): Promise<Load> {
   const program = join(await installCondaPrograms([VALKEY]), 'valkey-benchmark')
-  const mode = new Set(masters).size > 1 ? ' --cluster' : ''
-  const args = `-p ${firstClusterPort + masters[0]!}${mode} -t ${operation} -d ${VALUE_BYTES} -r ${KEYS.length} -q`
+  const keys = new Set(masters).size > 1 ? '--cluster -r 1' : `-r ${SLOT_COUNT}`
+  const args = `-p ${firstClusterPort + masters[0]!} ${keys} -t ${operation} -d ${VALUE_BYTES} -q`
   const connections = CONNECTIONS_PER_NODE * urls.length
   return {
     run: ({ count }) => timeOperations(count, () => run(program, `${args} -c ${connections} -n ${count}`.split(' ')))
@@ -143,7 +147,7 @@ async function measureValkey(nodes: number): Promise<number[]> {
   const call = async (node: number, command: string): Promise<string> =>
     (await run(join(programs, 'valkey-cli'), `-p ${port + node} ${command}`.split(' '))).out.trim()
   const masters = range(Math.floor(nodes / REPLICA_COUNT))
-  const firstSlot = (master: number): number => Math.floor((16_384 * master) / masters.length)
+  const firstSlot = (master: number): number => Math.floor((SLOT_COUNT * master) / masters.length)
   for (const node of masters) await call(node, `cluster addslotsrange ${firstSlot(node)} ${firstSlot(node + 1) - 1}`)
   for (const node of range(nodes).slice(1))
     await call(0, `cluster meet 127.0.0.1 ${port + node} ${port + nodes + node}`)
