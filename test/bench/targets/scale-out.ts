@@ -24,7 +24,7 @@ const REPLICA_COUNT = 3
 const CONNECTIONS_PER_NODE = 32
 const ROUND = { count: 3, seconds: 4 }
 /** Seconds for each node. The first load has to warm up all the code, and a later one only its own path. */
-const WARM_UP_SECONDS = { first: 10, later: 1.5 }
+const WARM_UP_SECONDS = { first: 10, later: 3 }
 const KEYS = range(keyCountOf(VALUE_BYTES))
 
 type Operation = 'set' | 'get'
@@ -181,7 +181,8 @@ async function measureValkey(nodes: number): Promise<number[]> {
 export async function measureScaleOut({ nodes = 12, only }: RunOptions): Promise<string> {
   const rows = ROWS.filter(([title]) => title.includes(only))
   const [small, large] = [await measureGoKeyDb(rows, REPLICA_COUNT), await measureGoKeyDb(rows, nodes)]
-  const [smallValkey, largeValkey] = [await measureValkey(REPLICA_COUNT), await measureValkey(nodes)]
+  const hasValkey = rows.some((row) => VALKEY_ROWS.includes(row))
+  const [smallValkey, largeValkey] = hasValkey ? [await measureValkey(REPLICA_COUNT), await measureValkey(nodes)] : []
   const missed: string[] = []
   const lines = rows.map((row, at) => {
     const [title, ratioMin] = row
@@ -189,7 +190,7 @@ export async function measureScaleOut({ nodes = 12, only }: RunOptions): Promise
     const target = nodes === 12 ? ratioMin : Number(!title.includes('any node'))
     if (ratio < target) missed.push(title)
     const other = VALKEY_ROWS.indexOf(row)
-    const valkey = other < 0 ? '' : (largeValkey[other]! / smallValkey[other]!).toFixed(2)
+    const valkey = other < 0 ? '' : (largeValkey![other]! / smallValkey![other]!).toFixed(2)
     return `| ${[title, Math.round(small[at]!), Math.round(large[at]!), ratio.toFixed(2), target || '', valkey].join(' | ')} |`
   })
   const head = `| clients | 3 nodes | ${nodes} nodes | ratio | target | ratio of Valkey Cluster |\n|${' --- |'.repeat(6)}`
