@@ -13,6 +13,7 @@ import { waitForMasters } from '../../support/gokeydb-system.js'
 import { run } from '../../support/programs.js'
 import { keyCountOf, requestOf, VALUE_BYTES } from '../../support/requests.js'
 import { launchRedis, REDIS_FSYNC } from '../../support/servers.js'
+import { median } from '../../support/statistics.js'
 import { cpuSeconds } from '../../support/usage.js'
 import { prepareWrkRequests } from '../../support/wrk.js'
 import { range, timeOperations } from '../clients/common.js'
@@ -22,18 +23,20 @@ import type { Load } from '../runner.js'
 const VALKEY = 'valkey-server=9.1.0'
 const REPLICA_COUNT = 3
 const CONNECTIONS_PER_NODE = 32
-const ROUND = { count: 3, seconds: 4 }
+const ROUND = { count: 3, seconds: 3 }
 /** Seconds for each node. The first load has to warm up all the code, and a later one only its own path. */
-const WARM_UP_SECONDS = { first: 10, later: 3 }
+const WARM_UP_SECONDS = { first: 10, later: 2.5 }
 const KEYS = range(keyCountOf(VALUE_BYTES))
 
 type Operation = 'set' | 'get'
 
 interface Target {
   readonly urls: readonly string[]
+  readonly pids: readonly number[]
   /** For each partition, the index of its master. */
   readonly masters: readonly number[]
   readonly firstClusterPort: number
+  stop(): Promise<unknown>
 }
 
 /** One wrk for each node that gets keys. Together they have `connections` for each node of the cluster. */
@@ -92,50 +95,70 @@ const ROWS: readonly Row[] = [
   ['HTTP at any node, 256 connections each: gets', 1.5, (target) => httpLoad(target, 'get', 256)]
 ]
 
-/** The capacity under each row's load: that of the best round, since noise only adds processor time. */
-async function measureCapacities(
-  rows: readonly Row[],
-  target: Target,
-  pids: readonly number[],
-  warmUpSeconds: typeof WARM_UP_SECONDS
-): Promise<number[]> {
-  const capacities: number[] = []
-  for (const [title, , prepare] of rows) {
-    console.error(`${pids.length} nodes, ${capacities.length + 1} of ${rows.length}: ${title}`)
-    const load = await prepare(target)
-    let count = 20_000
-    const runRound = async (): Promise<number> => {
-      const before = pids.map((pid) => cpuSeconds([pid]))
-      const result = await load.run({ seconds: ROUND.seconds, count })
-      count = Math.ceil(result.perSecond * ROUND.seconds)
-      return result.count / Math.max(...pids.map((pid, node) => cpuSeconds([pid]) - before[node]!))
-    }
-    const warmMs = performance.now() + 1000 * pids.length * warmUpSeconds[capacities.length === 0 ? 'first' : 'later']
-    do await runRound()
-    while (performance.now() < warmMs)
-    let best = 0
-    for (let round = 0; round < ROUND.count; round++) best = Math.max(best, await runRound())
-    capacities.push(best)
-    await load.close?.()
-  }
-  return capacities
+interface Comparison {
+  readonly small: number
+  readonly large: number
+  readonly ratio: number
 }
 
-async function measureGoKeyDb(rows: readonly Row[], nodes: number): Promise<number[]> {
+/** Warms up a load, and returns a function that measures the capacity under it for one round. */
+async function warmUp(load: Load, { pids }: Target, secondsPerNode: number): Promise<() => Promise<number>> {
+  let count = 20_000
+  const runRound = async (): Promise<number> => {
+    const before = pids.map((pid) => cpuSeconds([pid]))
+    const result = await load.run({ seconds: ROUND.seconds, count })
+    count = Math.ceil(result.perSecond * ROUND.seconds)
+    return result.count / Math.max(...pids.map((pid, node) => cpuSeconds([pid]) - before[node]!))
+  }
+  const warmMs = performance.now() + 1000 * pids.length * secondsPerNode
+  do await runRound()
+  while (performance.now() < warmMs)
+  return runRound
+}
+
+/**
+ * For each row, the medians over the rounds. Both clusters keep running and take the load in turn, because the speed of
+ * a shared machine changes severalfold within minutes.
+ */
+async function compare(
+  rows: readonly Row[],
+  start: (nodes: number) => Promise<Target>,
+  nodes: number,
+  warmUpSeconds: typeof WARM_UP_SECONDS
+): Promise<Comparison[]> {
+  const [small, large] = [await start(REPLICA_COUNT), await start(nodes)]
+  const comparisons: Comparison[] = []
+  for (const [title, , prepare] of rows) {
+    console.error(`${comparisons.length + 1} of ${rows.length}: ${title}`)
+    const seconds = warmUpSeconds[comparisons.length === 0 ? 'first' : 'later']
+    const loads = [await prepare(small), await prepare(large)] as const
+    const [runSmall, runLarge] = [await warmUp(loads[0], small, seconds), await warmUp(loads[1], large, seconds)]
+    const pairs: Array<readonly [number, number]> = []
+    while (pairs.length < ROUND.count) pairs.push([await runSmall(), await runLarge()])
+    comparisons.push({
+      small: median(pairs.map(([capacity]) => capacity)),
+      large: median(pairs.map(([, capacity]) => capacity)),
+      ratio: median(pairs.map(([first, second]) => second / first))
+    })
+    for (const load of loads) await load.close?.()
+  }
+  await Promise.all([small.stop(), large.stop()])
+  return comparisons
+}
+
+async function startGoKeyDb(nodes: number): Promise<Target> {
   const firstClusterPort = await freePorts(nodes)
   const environment = { GOKEYDB_NETWORK_REDIS_CLUSTER_PORT: String(firstClusterPort) }
   const cluster = new Cluster({ flags: ['--log-level=warn'], environment })
   await cluster.configure(nodes, 'auto', { isAutomatic: true })
   await cluster.startAll()
   const names = await waitForMasters(cluster.at(0), { nodes, partitions: 'auto', placement: 'automatic' })
-  const target = { urls: cluster.urls, masters: names.map((name) => cluster.names.indexOf(name)), firstClusterPort }
-  const capacities = await measureCapacities(rows, target, cluster.pids, WARM_UP_SECONDS)
-  await cluster.stop()
-  return capacities
+  const masters = names.map((name) => cluster.names.indexOf(name))
+  return { urls: cluster.urls, pids: cluster.pids, masters, firstClusterPort, stop: () => cluster.stop() }
 }
 
 /** Valkey Cluster with two asynchronous replicas for each master. Every node syncs every write. */
-async function measureValkey(nodes: number): Promise<number[]> {
+async function startValkey(nodes: number): Promise<Target> {
   const programs = await installCondaPrograms([VALKEY])
   const port = await freePorts(2 * nodes)
   const servers = await Promise.all(
@@ -166,32 +189,29 @@ async function measureValkey(nodes: number): Promise<number[]> {
       !(await call(node, 'info replication')).includes('master_link_status:down')
     await eventually('the cluster is ready', isReady, 60_000, 300)
   }
-  const target = {
+  return {
     urls: range(nodes).map((node) => `redis://127.0.0.1:${port + node}`),
+    pids: servers.map(({ pid }) => pid),
     masters,
-    firstClusterPort: port
+    firstClusterPort: port,
+    stop: () => Promise.all(servers.map((server) => server.stop()))
   }
-  const pids = servers.map(({ pid }) => pid)
-  const capacities = await measureCapacities(VALKEY_ROWS, target, pids, { first: 0, later: 0 })
-  await Promise.all(servers.map((server) => server.stop()))
-  return capacities
 }
 
 /** Compares `--nodes` with three. For another size than twelve, the target is that routed clients lose no capacity. */
 export async function measureScaleOut({ nodes = 12, only }: RunOptions): Promise<string> {
   const rows = ROWS.filter(([title]) => title.includes(only))
-  const [small, large] = [await measureGoKeyDb(rows, REPLICA_COUNT), await measureGoKeyDb(rows, nodes)]
-  const hasValkey = rows.some((row) => VALKEY_ROWS.includes(row))
-  const [smallValkey, largeValkey] = hasValkey ? [await measureValkey(REPLICA_COUNT), await measureValkey(nodes)] : []
+  const valkeyRows = rows.filter((row) => VALKEY_ROWS.includes(row))
+  const ours = await compare(rows, startGoKeyDb, nodes, WARM_UP_SECONDS)
+  const theirs = valkeyRows.length > 0 ? await compare(valkeyRows, startValkey, nodes, { first: 0, later: 0 }) : []
   const missed: string[] = []
   const lines = rows.map((row, at) => {
     const [title, ratioMin] = row
-    const ratio = large[at]! / small[at]!
+    const { small, large, ratio } = ours[at]!
     const target = nodes === 12 ? ratioMin : Number(!title.includes('any node'))
     if (ratio < target) missed.push(title)
-    const other = VALKEY_ROWS.indexOf(row)
-    const valkey = other < 0 ? '' : (largeValkey![other]! / smallValkey![other]!).toFixed(2)
-    return `| ${[title, Math.round(small[at]!), Math.round(large[at]!), ratio.toFixed(2), target || '', valkey].join(' | ')} |`
+    const valkey = theirs[valkeyRows.indexOf(row)]?.ratio.toFixed(2) ?? ''
+    return `| ${[title, Math.round(small), Math.round(large), ratio.toFixed(2), target || '', valkey].join(' | ')} |`
   })
   const head = `| clients | 3 nodes | ${nodes} nodes | ratio | target | ratio of Valkey Cluster |\n|${' --- |'.repeat(6)}`
   const table = `\n${head}\n${lines.join('\n')}`
