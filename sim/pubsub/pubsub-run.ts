@@ -145,7 +145,7 @@ export class PubSubRun {
       // Check for a paused process explicitly: the connection check below does not notice a pause that has only just
       // begun.
       if (pauseEndUs(at) > this.#world.events.nowUs) return `${at.node.name} is paused`
-      if (!at.node.isOpen) return `${at.node.name} is stopping`
+      if (at.node.isStopping) return `${at.node.name} is stopping`
       for (const of of present)
         if (at !== of && links.caughtUpUs(at, of, sampledUs) > sampledUs)
           return `${at.node.name} has no steady connection to ${of.node.name}`

@@ -135,6 +135,8 @@ export class VirtualNode implements Machine {
   readonly #environment: NodeEnvironment
   #process: Process | undefined
   #isStarting = false
+  /** Whether `stop` has been called for this process, which may still serve clients. */
+  isStopping = false
   /** Whether the node rejects client requests, because its process is stopping. */
   #isClosed = false
 
@@ -173,6 +175,7 @@ export class VirtualNode implements Machine {
     const { events, seed, tuning, log } = this.#environment
     const processNumber = ++this.processNumber
     this.#isStarting = true
+    this.isStopping = false
     this.#isClosed = false
     this.fatal = undefined
     const logger = log?.(this.name) ?? silentLogger
@@ -369,6 +372,7 @@ export class VirtualNode implements Machine {
     const { events } = this.#environment
     const processNumber = this.processNumber
     if (driver === undefined) return
+    this.isStopping = true
     const shutdown = new GracefulShutdown(
       driver,
       () => {
