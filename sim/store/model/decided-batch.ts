@@ -3,8 +3,8 @@
  * origin, and the effects, in order for each participant. So the model searches for client calls, and a serial order of
  * them, for which it computes exactly those results and effects.
  */
-import { decodeProgramOutput, isReadOnly } from '../../../protocols/kv/index.js'
-import type { Commit, Effects, KeyEffect, StoreResult } from '../../../protocols/kv/index.js'
+import { decodeProgramOutput, decodeStoreResult, isReadOnly } from '../../../protocols/kv/index.js'
+import type { Commit, Effects, IdempotencyEffect, KeyEffect, StoreResult } from '../../../protocols/kv/index.js'
 import { outcomeOf } from '../clients.js'
 import type { Call, ProgramCall, TransactionCall } from '../clients.js'
 import { canonical, show, textOf } from '../text.js'
@@ -57,6 +57,15 @@ const NO_CLOCK: Clock = { timeMs: 0, aheadMs: 0 }
 
 const isAccountedFor = (part: object, writes: readonly BatchWrite[]): boolean =>
   writes.some(({ parts }) => parts.includes(part))
+
+/**
+ * Whether an idempotency record keeps a program's result with this revision, after its head of 12 bytes. Nothing else
+ * orders two programs that fail with the same reply.
+ */
+function keepsProgramAt({ value }: IdempotencyEffect, revision: number): boolean {
+  const result = decodeStoreResult(value.subarray(12))
+  return result.kind === 'program' && result.revision === revision
+}
 
 export class DecidedBatch {
   /** When the first prepare was logged, and the commit record, in virtual µs. */
@@ -181,9 +190,9 @@ export class DecidedBatch {
     }
     const possible = this.#history.programs.filter((call) => call.peer === peer)
     const records = needsRecord(decodeProgramOutput(result.output!).replies[0])
-      ? this.#decision.participants.flatMap(
-          ({ commit }) => commit.idempotency.find((part) => !isAccountedFor(part, writes)) ?? []
-        )
+      ? this.#decision.participants
+          .flatMap(({ commit }) => commit.idempotency.find((part) => !isAccountedFor(part, writes)) ?? [])
+          .filter((stored) => keepsProgramAt(stored, revision))
       : [undefined]
     if (records.length === 0) return ['a program gets no idempotency record']
     return choices.flatMap((parts) =>
