@@ -55,10 +55,10 @@ export class EffectExecutor {
     while (
       this.#replica.failure === undefined &&
       this.#unapplied === undefined &&
-      (this.#group.hasEffects || (this.#group.hasUnapplied && this.#parts.throttle.allowance(this.#replica) > 0))
+      (this.#group.hasEffects || (this.#group.hasUnapplied && this.#allowance > 0))
     ) {
       this.#guard(() => {
-        const effects = this.#group.takeEffects(this.#parts.throttle.allowance(this.#replica))
+        const effects = this.#group.takeEffects(this.#allowance)
         this.#persistAndSend(effects)
         if (effects.committed.length > 0) this.#unapplied = effects
         else this.#settle(effects)
@@ -100,6 +100,10 @@ export class EffectExecutor {
     if (this.#replica.input()?.learnCommitted(index, term) !== true) return false
     this.apply()
     return true
+  }
+
+  get #allowance(): number {
+    return this.#replica.lifecycle.applyAtMs < Infinity ? 0 : this.#parts.throttle.allowance(this.#replica)
   }
 
   #guard(work: () => void): void {

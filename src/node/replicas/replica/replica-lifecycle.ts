@@ -39,7 +39,7 @@ export type Phase =
 export const NEXT: Readonly<Record<Phase['kind'], ReadonlyArray<Phase['kind']>>> = {
   running: ['unreadable', 'repairing', 'held', 'blank', 'stopped', 'damaged'],
   unreadable: ['running', 'held', 'blank', 'stopped'],
-  repairing: ['repaired', 'unreadable', 'held', 'blank', 'stopped'],
+  repairing: ['running', 'repaired', 'unreadable', 'held', 'blank', 'stopped'],
   repaired: ['unreadable', 'held', 'blank', 'stopped'],
   held: ['running', 'held', 'blank', 'stopped', 'damaged'],
   remains: ['blank', 'stopped', 'damaged'],
@@ -50,6 +50,10 @@ export const NEXT: Readonly<Record<Phase['kind'], ReadonlyArray<Phase['kind']>>>
 
 /** The state machine of a replica's phases: how it loses its state, gets one again, and stops. */
 export class ReplicaLifecycle {
+  /** Whether a candidate with a shorter log has asked this replica, which has no state, since the last `reread`. */
+  hasLaggingCandidate = false
+  /** Unless this is Infinity, no entry is applied before this time (`DESIGN.md`, "Partial disk failures"). */
+  applyAtMs = Infinity
   #phase: Phase
   readonly #replica: Replica
   readonly #group: ReplicationGroup
@@ -201,11 +205,14 @@ export class ReplicaLifecycle {
   /** Tries to continue from the state on the disk, if that is due. */
   reread(nowMs: number): void {
     const phase = this.#phase
+    if (nowMs >= this.applyAtMs) this.applyAtMs = Infinity
     if (phase.rereadAtMs === undefined || nowMs < phase.rereadAtMs) return
     phase.rereadAtMs = nowMs + REREAD_EVERY_MS
     const isLed = nowMs - this.#group.lastLeaderContactMs < this.#silenceMsMax
     const isRepaired = phase.kind === 'repaired'
-    if (phase.kind === 'repairing' || !this.#replica.writer.isDurable) return
+    const isLogNeeded = this.hasLaggingCandidate && !isRepaired
+    this.hasLaggingCandidate = false
+    if ((phase.kind === 'repairing' && !isLogNeeded) || !this.#replica.writer.isDurable) return
     if (this.#replica.isReceiving && this.#group.needsLearnerSnapshot) return
     if (isRepaired) this.#enter({ kind: 'unreadable', rereadAtMs: phase.rereadAtMs })
     if (!isRepaired && (isLed || !this.#resyncBackoff.mayReread(nowMs))) return
@@ -224,6 +231,7 @@ export class ReplicaLifecycle {
       { partition: this.#replica.partition, index: appliedIndex }
     )
     this.#enter({ kind: 'running' })
+    if (isLogNeeded) this.applyAtMs = nowMs + 3 * this.#silenceMsMax // long enough to be elected and to send the log
     this.#touch().restoreState(appliedIndex, nowMs)
     this.#replica.executor.apply()
     this.#parts.replicas.startAgain()

@@ -168,12 +168,16 @@ export class Replica implements ReplicaCore {
   get nextDeadlineMs(): number {
     const { failure, rereadAtMs = Infinity } = this.lifecycle.phase
     if (failure !== undefined) return Infinity
-    return Math.min(this.#group.nextDeadlineMs, this.writer.unstored.dueMs, rereadAtMs)
+    return Math.min(this.#group.nextDeadlineMs, this.writer.unstored.dueMs, rereadAtMs, this.lifecycle.applyAtMs)
   }
 
   step(from: MemberId, message: ReplicationMessage, nowMs: number): void {
     this.nowMs = nowMs
-    if (this.#group.isInstalling) this.#group.setLogFull(this.retention.isFull)
+    if (this.#group.isInstalling) {
+      this.#group.setLogFull(this.retention.isFull)
+      this.lifecycle.hasLaggingCandidate ||=
+        message.kind === 'vote-request' && message.lastIndex < this.#group.lastIndex
+    }
     this.input()?.step(from, message, nowMs)
     const { phase } = this.lifecycle
     const response = phase.kind === 'damaged' ? phase.responder.step(from, message) : undefined
