@@ -41,6 +41,12 @@ const isReady = ({ driver }: VirtualNode): boolean => driver?.readiness().ready 
 
 const isPresent = ({ health }: MemberReport): boolean => health === 'alive' || health === 'suspect'
 
+/** A coordinator that has just restarted may know nothing of a member, and so not for how long it has been absent. */
+const mayBeMarked = ({ name, driver }: VirtualNode, member: MemberReport): boolean =>
+  member.health === 'unknown' && driver?.status().coordinator === name
+    ? false
+    : !isPresent(member) && member.sinceMs >= MARKED_WITHIN_MS
+
 function* waitLonger(what: string): Procedure {
   for (let poll = 0; poll < COSTLY_EVERY_POLLS; poll++) yield what
 }
@@ -132,8 +138,8 @@ export class RollingDeployRunner {
     if (action.order === 'scale-in' || action.order === 'blue-green') this.#mayStay = [...this.#retired]
     else if (action.stop === 'leave' || this.#replaceAfterMs < STEP_MS_MAX)
       this.#mayStay = this.#machines
-        .flatMap(({ driver }) => driver?.members() ?? [])
-        .flatMap((member) => (isPresent(member) || member.sinceMs < MARKED_WITHIN_MS ? member.name : []))
+        .flatMap((node) => node.driver?.members().filter((member) => !mayBeMarked(node, member)) ?? [])
+        .map(({ name }) => name)
     const listsRetired = ({ driver }: VirtualNode): boolean =>
       driver?.members().some((member) => this.#retired.has(member.name) && isPresent(member)) === true
     while (this.#machines.some(listsRetired)) yield* waitLonger('the old nodes to be missed')
