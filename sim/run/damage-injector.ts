@@ -155,6 +155,8 @@ export class DamageInjector {
   #checkDueUs = 0
   /** When each replica last began to install a snapshot. */
   readonly #installedAtUs = new Map<string, number>()
+  /** The replicas that have completed their latest snapshot. One that catches up from the log meanwhile drops it. */
+  readonly #replaced = new Set<string>()
 
   constructor(context: DamageContext) {
     this.#context = context
@@ -360,17 +362,22 @@ export class DamageInjector {
     const isRepeated = world.events.nowUs < (this.#installedAtUs.get(replica) ?? -Infinity) + LOG_DROP_US
     this.#installedAtUs.set(replica, world.events.nowUs)
     if (isRepeated) return
+    this.#replaced.delete(replica)
     const { commitIndex } = observer.logOf(name, partition)
     this.#checkDueUs = world.events.nowUs + LOG_DROP_US
     world.events.after(LOG_DROP_US, () => {
       const others = [...world.nodes.keys()].filter((other) => other !== name)
-      if (others.every((other) => observer.logOf(other, partition).base <= commitIndex))
+      if (this.#replaced.has(replica) && others.every((other) => observer.logOf(other, partition).base <= commitIndex))
         this.#context.violate(
           'needless-resync',
           `its replica of partition ${partition} was replaced without need`,
           name
         )
     })
+  }
+
+  installed(name: string, partition: number): void {
+    this.#replaced.add(`${name} ${partition}`)
   }
 
   /**

@@ -501,7 +501,8 @@ class ScenarioRun {
       if (fact.partition === SYSTEM_PARTITION) this.#coordinator = fact.node
       else this.#masterChanges++
     }
-    if (fact.kind === 'installing') this.#actions.damage.installing(fact.node, fact.partition)
+    if (fact.kind === 'installing' || fact.kind === 'installed')
+      this.#actions.damage[fact.kind](fact.node, fact.partition)
     if (
       fact.kind === 'started' &&
       this.#departed.get(fact.node) !== this.#world.node(fact.node).peer &&

@@ -28,6 +28,16 @@ export const damageMutants: readonly Mutant[] = [
   },
   {
     ...KIND,
+    id: 'resync-for-each-record',
+    about: 'A replica requests a snapshot whenever it queries the others for a damaged record.',
+    breaks: 'one damaged record does not replace a replica',
+    file: REPAIRS,
+    find: 'const silent = new Set(isFirst ? queried : members)',
+    replace: "holderOf(this.#node, job.bucket)?.readFailed('')\nconst silent = new Set(isFirst ? queried : members)",
+    seedsMax: 40
+  },
+  {
+    ...KIND,
     id: 'only-voter-ignores-its-learner',
     about: 'The only voter requests no snapshot from its learner when it cannot apply its log.',
     breaks: 'a partition with an intact replica has a master',
