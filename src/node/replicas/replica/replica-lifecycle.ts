@@ -52,7 +52,7 @@ export const NEXT: Readonly<Record<Phase['kind'], ReadonlyArray<Phase['kind']>>>
 export class ReplicaLifecycle {
   /** Whether a candidate with a shorter log has asked this replica, which has no state, since the last `reread`. */
   hasLaggingCandidate = false
-  /** Unless this is Infinity, no entry is applied before this time (`DESIGN.md`, "Partial disk failures"). */
+  /** Unless this is Infinity, no entry is applied before this time (`../DESIGN.md`, "Partial disk failures"). */
   applyAtMs = Infinity
   #phase: Phase
   readonly #replica: Replica
