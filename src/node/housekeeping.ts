@@ -6,27 +6,26 @@ import type { PeriodicPart } from './context/node-context.js'
  * partitions come due together.
  */
 export const TICK_MS = 10
+/** A busy node calls the parts without a due timer once in this many ms, because they poll the state of others. */
+const PERIOD_MS = 50
 /**
- * A node counts as busy if its main loop ran at least this many turns in the previous tick of `TICK_MS`. Only a busy
- * node skips housekeeping in some turns. With fewer turns, skipping costs more than it saves, because the skipped work
- * may need an extra turn at the end of the tick.
+ * A node is busy if it ran at least this many turns in the previous period. With fewer, skipping parts costs more than
+ * it saves, because it may need an extra turn at the end of the tick.
  */
-const BUSY_TURNS_MIN = 4
+const BUSY_TURNS_MIN = 10
+
+const endOf = (lengthMs: number, nowMs: number): number => (Math.floor(nowMs / lengthMs) + 1) * lengthMs
 
 /**
- * Runs the components of the node that clients' requests do not pass through: membership, the cluster map and
- * rebalancing. They normally run in every iteration of the main loop. But a busy node runs over a thousand iterations a
- * second, and they would then add some 3 % to the time of each batch of writes. So while the node is busy, and handles
- * only requests and replication, they run just once per `TICK_MS`. That is the most by which their work is delayed, and
- * also the precision of their timers.
+ * Runs the parts of the node that clients' requests do not pass through: membership, the cluster map and rebalancing.
+ * They normally run in every turn, which on a busy node would take a tenth of the turns' time. So while a busy node
+ * handles only requests and replication, it checks their timers once per tick, and calls only those that are due.
  */
 export class Housekeeping {
   readonly #parts: readonly PeriodicPart[]
-  /**
-   * The end of the tick (a period of `TICK_MS`) in which the main loop last ran. `#turns` is the number of main loop
-   * iterations in that tick.
-   */
   #tickEndsMs = -Infinity
+  #periodEndsMs = -Infinity
+  /** The number of turns in the current period. */
   #turns = 0
   #isBusy = false
   #isSkipped = false
@@ -36,25 +35,21 @@ export class Housekeeping {
     this.#parts = parts
   }
 
-  /**
-   * Calls `tick` on the components that have periodic work, unless the node is busy and they can wait. To be called in
-   * every iteration of the main loop, after that iteration's `inputs` have been handled.
-   */
+  /** To be called in every turn, after its `inputs` have been handled. */
   turn(inputs: readonly NodeInput[], nowMs: number): void {
-    if (nowMs >= this.#tickEndsMs) {
-      this.#isBusy = this.#turns >= BUSY_TURNS_MIN && nowMs < this.#tickEndsMs + TICK_MS
-      this.#tickEndsMs = (Math.floor(nowMs / TICK_MS) + 1) * TICK_MS
+    if (nowMs >= this.#periodEndsMs) {
+      this.#isBusy = this.#turns >= BUSY_TURNS_MIN && nowMs < this.#periodEndsMs + PERIOD_MS
+      this.#periodEndsMs = endOf(PERIOD_MS, nowMs)
       this.#turns = 0
     }
     this.#turns++
     this.#isSkipped = this.#isBusy && this.#turns > 1 && inputs.length > 0 && inputs.every(isDataTraffic)
-    if (!this.#isSkipped) for (const part of this.#parts) part.tick(nowMs)
+    if (this.#isSkipped && nowMs < this.#tickEndsMs) return
+    this.#tickEndsMs = endOf(TICK_MS, nowMs)
+    for (const part of this.#parts) if (!this.#isSkipped || part.nextDeadlineMs <= nowMs) part.tick(nowMs)
   }
 
-  /**
-   * The time by which the node's main loop has to run again, so that periodic tasks are on time. Infinity if none is
-   * due.
-   */
+  /** The latest time for the next turn, or Infinity. */
   get nextDeadlineMs(): number {
     if (this.#isSkipped) return this.#tickEndsMs
     let nextMs = Infinity

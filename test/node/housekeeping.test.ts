@@ -4,48 +4,45 @@ import { expect, suite } from '../harness.js'
 
 const FLUSHED: readonly NodeInput[] = [{ kind: 'flushed', error: undefined }]
 
+/** Enough turns in the first period to make the node busy in the second, which begins at 50 ms. */
+const BUSY = Array.from({ length: 10 }, (_, at) => at)
+
 /**
- * Runs one main-loop turn at each given time, with no input other than a completed disk flush. `ticks` are the times at
- * which housekeeping (the node's periodic background work) ran.
+ * Runs a turn at each given time, whose only input is a completed flush.
+ * @returns in `ticks` the times from 50 ms on at which a part with a timer at `nextDeadlineMs` was called
  */
-function afterTurns(times: readonly number[]): { housekeeping: Housekeeping; ticks: number[] } {
+function afterTurns(times: readonly number[], nextDeadlineMs = 500): { housekeeping: Housekeeping; ticks: number[] } {
   const ticks: number[] = []
-  const housekeeping = new Housekeeping([
-    {
-      tick: (nowMs) => {
-        ticks.push(nowMs)
-      },
-      nextDeadlineMs: 500
-    }
-  ])
+  const housekeeping = new Housekeeping([{ tick: (nowMs) => void (nowMs >= 50 && ticks.push(nowMs)), nextDeadlineMs }])
   for (const nowMs of times) housekeeping.turn(FLUSHED, nowMs)
   return { housekeeping, ticks }
 }
 
 suite('housekeeping', ({ test }) => {
   test('a node that is not busy does its housekeeping in every turn, and is not woken for it', () => {
-    const times = [1, 2, 3, 11, 12, 13, 14, 31, 32]
-    const { housekeeping, ticks } = afterTurns(times)
-    expect.equal(ticks, times)
+    const { housekeeping, ticks } = afterTurns([...BUSY.slice(1), 51, 52, 53])
+    expect.equal(ticks, [51, 52, 53])
     expect.is(housekeeping.nextDeadlineMs, 500)
   })
 
-  test('a busy node does its housekeeping once per tick', () => {
-    expect.equal(afterTurns([1, 2, 3, 4, 11, 12, 13, 14, 20, 21]).ticks, [1, 2, 3, 4, 11, 20])
+  test('a busy node calls a part once per period, or once per tick if its timer is due', () => {
+    const times = [...BUSY, 51, 52, 61, 71, 72, 81, 101]
+    expect.equal(afterTurns(times).ticks, [51, 101])
+    expect.equal(afterTurns(times, 70).ticks, [51, 71, 81, 101])
   })
 
-  test('skipped housekeeping is made up for when the tick ends, even if the traffic stops', () => {
-    const { housekeeping, ticks } = afterTurns([1, 2, 3, 4, 11, 12])
-    expect.is(housekeeping.nextDeadlineMs, 20)
-    housekeeping.turn([], 20)
-    expect.is(ticks.at(-1), 20)
+  test('skipped housekeeping runs when the tick ends, if the traffic stops', () => {
+    const { housekeeping, ticks } = afterTurns([...BUSY, 51, 61])
+    expect.is(housekeeping.nextDeadlineMs, 70)
+    housekeeping.turn([], 70)
+    expect.equal(ticks, [51, 70])
     expect.is(housekeeping.nextDeadlineMs, 500)
   })
 
   test('a timer, or any input other than data traffic, is followed by housekeeping at once', () => {
-    const { housekeeping, ticks } = afterTurns([1, 2, 3, 4, 11])
-    housekeeping.turn([...FLUSHED, { kind: 'transfer-leadership' }], 12)
-    housekeeping.turn([], 13)
-    expect.equal(ticks.slice(-2), [12, 13])
+    const { housekeeping, ticks } = afterTurns([...BUSY, 51])
+    housekeeping.turn([...FLUSHED, { kind: 'transfer-leadership' }], 52)
+    housekeeping.turn([], 53)
+    expect.equal(ticks, [51, 52, 53])
   })
 })
