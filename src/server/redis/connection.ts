@@ -209,7 +209,10 @@ export class Connection implements ReplyListener {
     this.#replies.take(socket.writable ? writer : undefined, nowMs, keepsNewest)
     for (const part of writer.take()) {
       this.#server.statistics.outputBytes += part.length
-      socket.write(part, 'latin1', this.#onWritten)
+      // A callback costs a `nextTick`. A short reply rarely needs one, because the kernel takes it at once.
+      const isShort = part.length < socket.writableHighWaterMark
+      socket.write(part, 'latin1', isShort ? undefined : this.#onWritten)
+      if (isShort && socket.writableLength > 0) socket.write('', this.#onWritten)
     }
     subscriptions.onRepliesWritten()
     this.#countUnsent()
