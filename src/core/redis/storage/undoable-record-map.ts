@@ -7,8 +7,8 @@ export class UndoableRecordMap<Value extends object> {
    * Undo logs, by record name. `beforeStep` has the previous values of the records changed by the current step.
    * `beforeProgram` has those changed by earlier steps of the same program.
    */
-  readonly beforeStep = new Map<string, Value | undefined>()
-  readonly beforeProgram = new Map<string, Value | undefined>()
+  beforeStep = new Map<string, Value | undefined>()
+  beforeProgram = new Map<string, Value | undefined>()
   /** The current values. Null marks a record that is known to be absent. */
   readonly #now = new Map<string, Value | null>()
   readonly #load: (name: string) => Value | undefined
@@ -42,9 +42,15 @@ export class UndoableRecordMap<Value extends object> {
   }
 
   keepStep(): void {
-    if (this.beforeStep.size === 0) return
-    for (const [name, value] of this.beforeStep) if (!this.beforeProgram.has(name)) this.beforeProgram.set(name, value)
-    this.beforeStep.clear()
+    const { beforeStep, beforeProgram } = this
+    if (beforeProgram.size === 0) {
+      // Most programs have one step, and `clear` allocates a new table.
+      this.beforeProgram = beforeStep
+      this.beforeStep = beforeProgram
+    } else if (beforeStep.size > 0) {
+      for (const [name, value] of beforeStep) if (!beforeProgram.has(name)) beforeProgram.set(name, value)
+      beforeStep.clear()
+    }
   }
 
   undoStep(): void {
