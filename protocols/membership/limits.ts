@@ -20,11 +20,6 @@ export const DIGEST_VERSION_COUNT_MAX = SYNC_RECORD_COUNT_MAX
 export const PROBE_UPDATE_COUNT_MAX = 32
 /** Bytes of an Ed25519 signature (RFC 8032 section 5.1.6). */
 export const SIGNATURE_SIZE_BYTES = 64
-/**
- * Bytes of the largest record: 16 multiaddrs of 256 bytes, an HTTP address of 256, a signature, three ids, and
- * overhead.
- */
-export const MEMBER_RECORD_SIZE_BYTES_MAX = 4856
 
 /**
  * Bytes of a frame: enough for a `sync` of 1024 records of the maximum size, because a node must be able to pass on all

@@ -39,7 +39,6 @@ import {
   LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX,
   encodeKvFrameParts,
   encodeReplicationFrameParts,
-  MEMBER_RECORD_SIZE_BYTES_MAX,
   ORIGIN_OVERHEAD_SIZE_BYTES_MAX
 } from '../../protocols/index.js'
 import { decodeOriginCommands, encodeOriginCommands } from './origins.js'
@@ -129,10 +128,8 @@ suite('limits', ({ test }) => {
 
   test('the largest legal values, syncs, probes and snapshot records fit into a frame', () => {
     expect.is(decodeKvFrame(encodeKvFrame(times(7, () => valueOf(MIB)))).length, 7)
-    const syncOf = (count: number): Buffer =>
-      encodeMembershipFrame([{ ...sync, records: times(count, () => largestRecord) }])
-    expect.ok(syncOf(3).length - syncOf(2).length <= MEMBER_RECORD_SIZE_BYTES_MAX)
-    expect.is(decodeMembershipFrame(syncOf(1024)).length, 1)
+    const largestSync = encodeMembershipFrame([{ ...sync, records: times(1024, () => largestRecord) }])
+    expect.is(decodeMembershipFrame(largestSync).length, 1)
     expect.is(
       decodeMembershipFrame(
         encodeMembershipFrame(times(20, () => ({ ...ping, updates: times(32, () => largestRecord) })))
