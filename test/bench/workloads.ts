@@ -37,9 +37,9 @@ const multiKey =
     redisPorts && multiKeyLoad(redisPorts[0], name, 64)
 
 const library =
-  (operation: LibraryOperation): Prepare =>
+  (operation: LibraryOperation, concurrency = 64): Prepare =>
   (system) =>
-    system.http && libraryLoad(system, operation, 64)
+    system.http && libraryLoad(system, operation, concurrency)
 
 const failover =
   (signal: NodeJS.Signals): Prepare =>
@@ -56,6 +56,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   'set-pipelined': { title: 'Redis SET, pipelines of 16', prepare: pipelined('set') },
   'get-pipelined': { title: 'Redis GET, pipelines of 16', prepare: pipelined('get') },
   'set-library': { title: 'Sets by connect() or etcd3 (gRPC), 64 at a time', prepare: library('set') },
+  'set-library-1': { title: 'Sets by connect() or etcd3 (gRPC), one at a time', prepare: library('set', 1) },
   'get-library': { title: 'Gets by connect() or etcd3 (gRPC), 64 at a time', prepare: library('get') },
   'create-library': { title: 'Sets if absent by connect() or etcd3 (gRPC), 64 at a time', prepare: library('create') },
   txn: {
