@@ -13,7 +13,7 @@ import { measureEndurance } from './endurance.js'
 import { measureBlock, measureCrashes, measureLongLink, measureNetworkGaps } from './faults.js'
 import { measureIdleNodes, measureIdleWatches } from './idle.js'
 import { measureRepairCost } from './repair.js'
-import { measureScaleOut } from './scale-out.js'
+import { measureScaleOut, measureScaleOutLimit } from './scale-out.js'
 import { measureMoves, measureScaling } from './scaling.js'
 import { measureSetsDuringScrub } from './scrub.js'
 import { writeSteadily } from './steady-writes.js'
@@ -27,6 +27,7 @@ async function measureOverload(): Promise<string> {
 
 const TARGETS: Readonly<Record<string, Target>> = {
   'scale-out': ['twelve nodes have three times the capacity of three (needs micromamba)', measureScaleOut],
+  'scale-out-limit': ['the same ratios for four separate clusters of three (no target)', measureScaleOutLimit],
   scale: ['while nodes and partitions double and halve, p50 and p99 rise at most 5 times', measureScaling],
   moves: ['with a gigabyte, load at most doubles the time of a move, and a move at most doubles p99', measureMoves],
   crashes: ['after each of 200 crashes, all nodes are ready within 2 s', measureCrashes],
@@ -44,7 +45,7 @@ const TARGETS: Readonly<Record<string, Target>> = {
 
 const USAGE = `npm run bench -- targets [NAME...] [flags]    without a name: all, which takes hours
 ${Object.entries(TARGETS)
-  .map(([name, [claim]]) => `  ${name.padEnd(15)}${claim}`)
+  .map(([name, [claim]]) => `  ${name.padEnd(17)}${claim}`)
   .join('\n')}
 
 ${OPTIONS_USAGE}`

@@ -95,6 +95,36 @@ const ROWS: readonly Row[] = [
   ['HTTP at any node, 256 connections each: gets', 1.5, (target) => httpLoad(target, 'get', 256)]
 ]
 
+/** The servers on one side of a comparison. */
+interface Side extends Pick<Target, 'pids' | 'stop'> {
+  prepare(row: Row): Load | Promise<Load>
+}
+
+const sideOf = (target: Target): Side => ({ ...target, prepare: ([, , prepare]) => prepare(target) })
+
+/** Clusters of three nodes that share nothing but the machine, so they scale perfectly. Each has its own clients. */
+async function startSeparateClusters(nodes: number): Promise<Side> {
+  const sides: Side[] = []
+  while (sides.length < Math.floor(nodes / REPLICA_COUNT)) sides.push(await startGoKeyDb(REPLICA_COUNT))
+  return {
+    pids: sides.flatMap(({ pids }) => pids),
+    stop: () => Promise.all(sides.map((side) => side.stop())),
+    async prepare(row) {
+      const loads = await Promise.all(sides.map(async (side) => side.prepare(row)))
+      return {
+        async run({ seconds, count }) {
+          const runs = await Promise.all(
+            loads.map((load) => load.run({ seconds, count: Math.ceil(count / loads.length) }))
+          )
+          const sum = (field: 'count' | 'perSecond'): number => runs.reduce((total, each) => total + each[field], 0)
+          return { count: sum('count'), perSecond: sum('perSecond') }
+        },
+        close: async () => void (await Promise.all(loads.map(async (load) => load.close?.())))
+      }
+    }
+  }
+}
+
 interface Comparison {
   readonly small: number
   readonly large: number
@@ -102,7 +132,7 @@ interface Comparison {
 }
 
 /** Warms up a load, and returns a function that measures the capacity under it for one round. */
-async function warmUp(load: Load, { pids }: Target, secondsPerNode: number): Promise<() => Promise<number>> {
+async function warmUp(load: Load, { pids }: Side, secondsPerNode: number): Promise<() => Promise<number>> {
   let count = 20_000
   const runRound = async (): Promise<number> => {
     const before = pids.map((pid) => cpuSeconds([pid]))
@@ -122,16 +152,16 @@ async function warmUp(load: Load, { pids }: Target, secondsPerNode: number): Pro
  */
 async function compare(
   rows: readonly Row[],
-  start: (nodes: number) => Promise<Target>,
+  start: (nodes: number) => Promise<Side>,
   nodes: number,
   warmUpSeconds: typeof WARM_UP_SECONDS
 ): Promise<Comparison[]> {
   const [small, large] = [await start(REPLICA_COUNT), await start(nodes)]
   const comparisons: Comparison[] = []
-  for (const [title, , prepare] of rows) {
-    console.error(`${comparisons.length + 1} of ${rows.length}: ${title}`)
+  for (const row of rows) {
+    console.error(`${comparisons.length + 1} of ${rows.length}: ${row[0]}`)
     const seconds = warmUpSeconds[comparisons.length === 0 ? 'first' : 'later']
-    const loads = [await prepare(small), await prepare(large)] as const
+    const loads = [await small.prepare(row), await large.prepare(row)] as const
     const [runSmall, runLarge] = [await warmUp(loads[0], small, seconds), await warmUp(loads[1], large, seconds)]
     const pairs: Array<readonly [number, number]> = []
     while (pairs.length < ROUND.count) pairs.push([await runSmall(), await runLarge()])
@@ -146,7 +176,7 @@ async function compare(
   return comparisons
 }
 
-async function startGoKeyDb(nodes: number): Promise<Target> {
+async function startGoKeyDb(nodes: number): Promise<Side> {
   const firstClusterPort = await freePorts(nodes)
   const environment = { GOKEYDB_NETWORK_REDIS_CLUSTER_PORT: String(firstClusterPort) }
   const cluster = new Cluster({ flags: ['--log-level=warn'], environment })
@@ -154,11 +184,11 @@ async function startGoKeyDb(nodes: number): Promise<Target> {
   await cluster.startAll()
   const names = await waitForMasters(cluster.at(0), { nodes, partitions: 'auto', placement: 'automatic' })
   const masters = names.map((name) => cluster.names.indexOf(name))
-  return { urls: cluster.urls, pids: cluster.pids, masters, firstClusterPort, stop: () => cluster.stop() }
+  return sideOf({ urls: cluster.urls, pids: cluster.pids, masters, firstClusterPort, stop: () => cluster.stop() })
 }
 
 /** Valkey Cluster with two asynchronous replicas for each master. Every node syncs every write. */
-async function startValkey(nodes: number): Promise<Target> {
+async function startValkey(nodes: number): Promise<Side> {
   const programs = await installCondaPrograms([VALKEY])
   const port = await freePorts(2 * nodes)
   const servers = await Promise.all(
@@ -189,13 +219,13 @@ async function startValkey(nodes: number): Promise<Target> {
       !(await call(node, 'info replication')).includes('master_link_status:down')
     await eventually('the cluster is ready', isReady, 60_000, 300)
   }
-  return {
+  return sideOf({
     urls: range(nodes).map((node) => `redis://127.0.0.1:${port + node}`),
     pids: servers.map(({ pid }) => pid),
     masters,
     firstClusterPort: port,
     stop: () => Promise.all(servers.map((server) => server.stop()))
-  }
+  })
 }
 
 /** Compares `--nodes` with three. For another size than twelve, the target is that routed clients lose no capacity. */
@@ -217,4 +247,15 @@ export async function measureScaleOut({ nodes = 12, only }: RunOptions): Promise
   const table = `\n${head}\n${lines.join('\n')}`
   if (missed.length > 0) throw new Error(`below the target: ${missed.join('; ')}${table}`)
   return table
+}
+
+/**
+ * The best ratios that this machine can show for routed clients. They are below the ratio of the nodes, because a node
+ * that shares its core and caches with more processes needs more processor time for the same work.
+ */
+export async function measureScaleOutLimit({ nodes = 12, only }: RunOptions): Promise<string> {
+  const rows = ROWS.filter(([title]) => title.includes(only) && !title.includes('any node'))
+  const comparisons = await compare(rows, startSeparateClusters, nodes, WARM_UP_SECONDS)
+  const lines = comparisons.map(({ ratio }, at) => `| ${rows[at]![0]} | ${ratio.toFixed(2)} |`)
+  return `\n| clients | ratio |\n| --- | --- |\n${lines.join('\n')}`
 }
