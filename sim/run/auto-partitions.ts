@@ -14,7 +14,7 @@ export function findGrowthViolation(nodes: readonly VirtualNode[], isEven: boole
     const { auto, advice = '' } = driver.status().partitioning
     const count = map.partitions.length
     if (!auto || advice.includes('recent writes') || nodes.length <= (map.replicas ?? 0)) continue
-    if (count < Math.max(16, (4 * nodes.length) / 3) || map.plan?.state === 'running')
+    if (count < (2 * nodes.length) / (map.replicas ?? 0) || map.plan?.state === 'running')
       return `${name} knows ${count} partitions for ${nodes.length} members, and the plan is ${map.plan?.state}`
     const placement = map.partitions.map(({ replicas }) => replicas)
     const names = nodes.map((node) => node.name)

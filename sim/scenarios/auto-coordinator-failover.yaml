@@ -11,5 +11,5 @@ steps:
   - {at: 0s, start: node4}
   - {at: 6s, pause: {node: coordinator, for: 3s}}
   - {at: 16500ms, check: {partitions: 1}}
-  - {at: 17s, check: {partitions: 16, within: 15s}}
+  - {at: 17s, check: {partitions: 4, within: 15s}}
 duration: 32s

@@ -1,7 +1,7 @@
 about: |-
   Given one node with partitions: auto under load,
   when two more nodes join, then a fourth, and then nine more,
-  then it keeps one partition for three members, splits into 16 for four and into 32 for 13, and balances by itself.
+  then it keeps one partition for three members, splits into 4 for four and into 16 for 13, and balances by itself.
 nodes: 13
 auto: true
 replicas: 3
@@ -14,7 +14,7 @@ steps:
   - {at: 7s, check: {partitions: 1}}
   - {at: 7s, start: node4}
   - {at: 9500ms, check: {partitions: 1}}
-  - {at: 10s, check: {partitions: 16, within: 8s}}
+  - {at: 10s, check: {partitions: 4, within: 8s}}
   - {at: 18s, start: node5}
   - {at: 18s, start: node6}
   - {at: 18s, start: node7}
@@ -24,6 +24,6 @@ steps:
   - {at: 18s, start: node11}
   - {at: 18s, start: node12}
   - {at: 18s, start: node13}
-  - {at: 20s, check: {partitions: 32, within: 10s}}
+  - {at: 20s, check: {partitions: 16, within: 10s}}
 duration: 30s
 expect: {acknowledged-min: 100}

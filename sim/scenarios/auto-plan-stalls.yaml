@@ -13,5 +13,5 @@ steps:
   - {at: 0s, start: node6}
   - {on: map-split-committed, crash: {node: node2, restart: 10s}}
   - {on: map-split-committed, crash: {node: node3, restart: 10s}}
-  - {at: 10s, check: {partitions: 16, within: 20s}}
+  - {at: 10s, check: {partitions: 4, within: 20s}}
 duration: 30s

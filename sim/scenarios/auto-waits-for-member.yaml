@@ -13,5 +13,5 @@ steps:
   - {at: 3s, stop: node5}
   - {at: 13s, check: {partitions: 1}}
   - {at: 13s, start: node5}
-  - {at: 14s, check: {partitions: 16, within: 8s}}
+  - {at: 14s, check: {partitions: 4, within: 8s}}
 duration: 22s

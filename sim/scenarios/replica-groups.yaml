@@ -15,7 +15,7 @@ steps:
   - {at: 0s, start: node7}
   - {at: 0s, start: node8}
   - {at: 0s, start: node9}
-  - {at: 3s, check: {partitions: 16, within: 10s}}
+  - {at: 3s, check: {partitions: 8, within: 10s}}
   - {at: 18s, leave: node5}
   - {at: 19500ms, crash: {node: coordinator, restart: 2s}}
   - {at: 24s, start: node10}

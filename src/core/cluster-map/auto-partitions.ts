@@ -3,13 +3,11 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
 
 /** The rules of `partitions: auto` (`src/node/coordinator/SCALING.md`, "Automatic partitions"). */
 
-/** The partition count after the first automatic split. A growing cluster then need not split for each new member. */
-const FIRST_SPLIT_COUNT = 16
 /**
- * The minimum partitions per member after an automatic split: four for a replica group of three. With fewer, the groups
- * get unequal shares. With more, each batch of writes needs more log entries.
+ * The minimum number of partitions for each replica group. With one, some members get no data. With more, each batch of
+ * requests needs more log entries and messages.
  */
-const PARTITIONS_PER_MEMBER_MIN = 4 / 3
+const PARTITIONS_PER_GROUP_MIN = 2
 
 /**
  * The partition count that `partitions: auto` chooses. It is 1 if there are no more members than `replicaCount`,
@@ -17,9 +15,8 @@ const PARTITIONS_PER_MEMBER_MIN = 4 / 3
  */
 export function autoPartitionCount(memberCount: number, replicaCount: number): number {
   if (memberCount <= replicaCount) return 1
-  let count = FIRST_SPLIT_COUNT
-  while (count < PARTITIONS_PER_MEMBER_MIN * memberCount && count < PARTITION_COUNT_MAX) count *= 2
-  return count
+  const countMin = (PARTITIONS_PER_GROUP_MIN * memberCount) / replicaCount
+  return Math.min(PARTITION_COUNT_MAX, 2 ** Math.ceil(Math.log2(countMin)))
 }
 
 /**

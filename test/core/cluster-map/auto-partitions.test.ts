@@ -51,11 +51,12 @@ function followed(map: ClusterMap): string {
 }
 
 suite('partitions: auto in the cluster map', ({ test }) => {
-  test('is one partition up to the replica count, and then at least 16 and four for three members', () => {
+  test('is one partition up to the replica count, and then at least two for each replica group', () => {
     expect.equal(
-      [1, 3, 4, 12, 13, 24, 25, 512].map((memberCount) => autoPartitionCount(memberCount, 3)),
-      [1, 1, 16, 16, 32, 32, 64, 1024]
+      [1, 3, 4, 6, 7, 12, 13, 512].map((memberCount) => autoPartitionCount(memberCount, 3)),
+      [1, 1, 4, 4, 8, 8, 16, 512]
     )
+    expect.equal([autoPartitionCount(2, 1), autoPartitionCount(600, 1), autoPartitionCount(6, 5)], [4, 1024, 4])
   })
 
   test('ends with any number, even the present one, and begins again with "auto"', () => {

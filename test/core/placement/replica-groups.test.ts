@@ -145,8 +145,8 @@ suite('replica groups', ({ test }) => {
   })
 
   for (const [where, zones, bounds] of [
-    ['without zones', {}, { join: 2.75, leave: 2.6, largest: 1.25 }],
-    ['in three zones', { zoneOf: inThreeZones }, { join: 3.75, leave: 4.1, largest: 1 }]
+    ['without zones', {}, { join: 2.5, leave: 2.5, largest: 1.47 }],
+    ['in three zones', { zoneOf: inThreeZones }, { join: 3.7, leave: 3.9, largest: 1 }]
   ] as const) {
     test(`bound the data that a join or a leave moves, and the largest share, ${where}`, () => {
       const worst = measureChanges(zones)

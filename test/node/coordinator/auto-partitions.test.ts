@@ -64,11 +64,11 @@ suite('a cluster with partitions: auto', ({ test }) => {
     await addMember(world, 'b', ['a'])
     await world.run(70_000)
     const { pendingSplit, advice = '' } = reportAt(world, 'b')!
-    expect.is(pendingSplit?.partitions, 16)
+    expect.is(pendingSplit?.partitions, 4)
     expect.ok(Math.abs((pendingSplit?.inMs ?? 0) - 230_000) < 5000, `${pendingSplit?.inMs}`)
     expect.match(
       advice,
-      /^b will get data in about 4 minutes, when the cluster splits into 16 partitions; .*gokeydb scale 1/
+      /^b will get data in about 4 minutes, when the cluster splits into 4 partitions; .*gokeydb scale 1/
     )
   })
 
@@ -81,16 +81,16 @@ suite('a cluster with partitions: auto', ({ test }) => {
       await increment(world, 'a', ['x', 'y'], untaggedCount)
       await increment(world, 'a', ['{z}x', '{z}y'], taggedCount)
       await addMember(world, 'b', ['a'])
-      await waitForCount(world, 16)
+      await waitForCount(world, 4)
     })
 
   test('postpones the split while many recent writes are untagged, and says so', async () => {
     const world = await startPostponed('postponed')
     for (const name of 'ab')
-      expect.match(reportAt(world, name)?.advice ?? '', /^b will get no data until .*"gokeydb scale 16"/)
-    expect.match((await planAt(world, 'a', 16)).warning, /are slower .* unavailable.* pipelines keep only part/)
+      expect.match(reportAt(world, name)?.advice ?? '', /^b will get no data until .*"gokeydb scale 4"/)
+    expect.match((await planAt(world, 'a', 4)).warning, /are slower .* unavailable.* pipelines keep only part/)
     await world.run(80_000)
-    await waitForCount(world, 16)
+    await waitForCount(world, 4)
   })
 
   test('counts the writes of members without replicas', async () => {
@@ -102,14 +102,14 @@ suite('a cluster with partitions: auto', ({ test }) => {
     await world.run(90_000)
     expect.is(mapOn(world, 'a').plan, undefined)
     await increment(world, app, ['{z}x', '{z}y'], 1000)
-    await waitForCount(world, 16)
+    await waitForCount(world, 4)
   })
 
   test('splits despite untagged writes before a disk is full', async () => {
     const world = await startPostponed('filling')
     await transact(world, 'a', [{ op: 'set', key: Buffer.from('large'), value: new Uint8Array(900_000) }])
     world.node('a').disk.availableBytes = 800_000
-    await waitForCount(world, 16)
+    await waitForCount(world, 4)
   })
 
   test('warns of a manual split under untagged writes, also if none is pending', async () => {
@@ -128,7 +128,7 @@ suite('a cluster with partitions: auto', ({ test }) => {
     expect.equal([mapOn(world, 'a').plan, reportAt(world, 'b')?.auto], [undefined, false])
     expect.match(reportAt(world, 'a')?.advice ?? '', /^b will get no data: the number of partitions is fixed/)
     expect.is(await requestScaling(world, 'b', 'auto'), undefined)
-    await waitForCount(world, 16)
+    await waitForCount(world, 4)
   })
 
   test('follows the number that a joining node is started with, but not at a restart after "scale auto"', async () => {
@@ -158,13 +158,13 @@ suite('a cluster with partitions: auto', ({ test }) => {
     }
   })
 
-  test('begins with 16 partitions if it expects more members than replicas', async () => {
+  test('begins with 4 partitions if it expects more members than replicas', async () => {
     const world = new World({ seed: 'expect' })
     const origin = { kind: 'expecting', count: 2, partitions: 'auto', replicas: 1 } as const
     const { address } = world.add('a', origin)
     world.add('b', origin, [address])
     for (const name of 'ab') world.start(name)
     await waitUntilReady(world, 'a', 60_000)
-    expect.equal([mapOn(world, 'a').initialPartitionCount, reportAt(world, 'a')?.auto], [16, true])
+    expect.equal([mapOn(world, 'a').initialPartitionCount, reportAt(world, 'a')?.auto], [4, true])
   })
 })
