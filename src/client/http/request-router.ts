@@ -52,13 +52,15 @@ export class RequestRouter<Node extends object> {
   update(routes: ReadonlyArray<Route<Node>>): void {
     this.#byBucket = []
     this.hasSeveralMasters = new Set(routes.map(({ nodes }) => nodes[0])).size > 1
-    const readers = new Set<Node | undefined>()
+    // The few nodes that get reads, and the number of partitions of each.
+    const readers = new Map<Node | undefined, number>()
+    for (const usable of routes.map(({ nodes }) => nodes.filter((node) => node !== undefined)))
+      if (!usable.some((node) => readers.has(node))) readers.set(usable[this.#offset % usable.length], 0)
+    readers.delete(undefined)
     for (const { lastBucket, nodes } of routes) {
-      const usable = nodes.filter((node) => node !== undefined)
-      const reader = usable.find((node) => readers.has(node)) ?? usable[this.#offset % usable.length]
-      readers.add(reader)
-      const entry = { nodes, reader }
-      while (this.#byBucket.length <= lastBucket) this.#byBucket.push(entry)
+      const [reader] = nodes.filter((node) => readers.has(node)).sort((a, b) => readers.get(a)! - readers.get(b)!)
+      if (reader !== undefined) readers.set(reader, readers.get(reader)! + 1)
+      while (this.#byBucket.length <= lastBucket) this.#byBucket.push({ nodes, reader })
     }
   }
 

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect } from '../../../src/client.js'
 import type { ConnectOptions, Database } from '../../../src/client.js'
+import { RequestRouter } from '../../../src/client/http/request-router.js'
 import { bucketOf } from '../../../src/core/placement/index.js'
 import { expect, suite } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
@@ -108,6 +109,24 @@ suite('routing', ({ test }) => {
       },
       60_000,
       1
+    )
+  })
+
+  test('divides the reads of an enlarged group evenly between the fewest nodes that have all its partitions', () => {
+    const [a, b, c, d] = [{}, {}, {}, {}]
+    const router = new RequestRouter({ current: () => a, check: async () => true, onStale() {} })
+    const sets = [
+      [a, b, c],
+      [b, c, d],
+      [c, d, a],
+      [d, a, b]
+    ]
+    router.update(sets.map((nodes, lastBucket) => ({ lastBucket, nodes })))
+    const readers = (): object[] => sets.map((_, bucket) => router.choose(bucket, 'replica', performance.now()))
+    return eventually('two nodes get two partitions each', () =>
+      readers().every(
+        (reader, at, all) => sets[at]!.includes(reader) && all.filter((each) => each === reader).length === 2
+      )
     )
   })
 
