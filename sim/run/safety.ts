@@ -83,9 +83,12 @@ export function canSpare({ world, observer }: SafetyContext, lost: VirtualNode):
       const intact = new Set<PeerId | undefined>(
         members.filter((node) => hasIntactReplica(node, partition)).map(({ peer }) => peer)
       )
-      return observer
-        .votersOf(partition, names)
-        .every((voters) => voters.filter((peer) => intact.has(peer)).length >= quorumOf(voters.length))
+      const inFlight = [lost, ...left].map(({ driver }) =>
+        driver instanceof SimulatedDriver ? driver.votersAsMaster(partition) : undefined
+      )
+      return [...observer.votersOf(partition, names), ...inFlight.filter((voters) => voters !== undefined)].every(
+        (voters) => voters.filter((peer) => intact.has(peer)).length >= quorumOf(voters.length)
+      )
     })
   )
 }

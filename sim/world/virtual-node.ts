@@ -60,6 +60,13 @@ export class SimulatedDriver extends NodeDriver {
     return this.parts.replicas.get(SYSTEM_PARTITION)?.serves !== false
   }
 
+  /** The voters of a group that this node leads. A master sends a change of them before any disk has it. */
+  votersAsMaster(partition: number): ReadonlyArray<PeerId | undefined> | undefined {
+    const { cluster, replicas } = this.parts
+    const replica = replicas.all.find((each) => each.partition === partition && each.isMaster)
+    return replica?.group.configuration.voters.map((member) => cluster.peerOf(member))
+  }
+
   /** The replicas of the key space. A lock rarely lasts until a write-back, so its checks have to read the memory. */
   get dataReplicas(): Iterable<ReplicaView> {
     return this.parts.replicas.queues.all()
