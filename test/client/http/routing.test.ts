@@ -112,22 +112,29 @@ suite('routing', ({ test }) => {
     )
   })
 
-  test('divides the reads of an enlarged group evenly between the fewest nodes that have all its partitions', () => {
+  test('divides the reads of an enlarged group evenly between the fewest nodes that have all its partitions', async () => {
     const [a, b, c, d] = [{}, {}, {}, {}]
-    const router = new RequestRouter({ current: () => a, check: async () => true, onStale() {} })
     const sets = [
       [a, b, c],
       [b, c, d],
       [c, d, a],
       [d, a, b]
     ]
-    router.update(sets.map((nodes, lastBucket) => ({ lastBucket, nodes })))
-    const readers = (): object[] => sets.map((_, bucket) => router.choose(bucket, 'replica', performance.now()))
-    return eventually('two nodes get two partitions each', () =>
-      readers().every(
-        (reader, at, all) => sets[at]!.includes(reader) && all.filter((each) => each === reader).length === 2
+    // Each router chooses its first reader at random.
+    for (let round = 0; round < 12; round++) {
+      const router = new RequestRouter({ current: () => a, check: async () => true, onStale() {} })
+      router.update(sets.map((nodes, lastBucket) => ({ lastBucket, nodes })))
+      const readers = (): object[] => sets.map((_, bucket) => router.choose(bucket, 'replica', performance.now()))
+      await eventually(
+        'two nodes get two partitions each',
+        () =>
+          readers().every(
+            (reader, at, all) => sets[at]!.includes(reader) && all.filter((each) => each === reader).length === 2
+          ),
+        10_000,
+        1
       )
-    )
+    }
   })
 
   test('retries at the current node if a master fails, and then finds the next master', async () => {
