@@ -42,6 +42,16 @@ export interface HttpResponse {
   readonly large: LargeResponse | undefined
 }
 
+/** Writes the body of a streamed response. */
+export interface BodyWriter {
+  /** The bytes that the kernel has not taken yet. */
+  unsentBytes(): number
+  /** @param content not empty; a string has one character for each byte */
+  write(content: string | Buffer, onSent: () => void): void
+  /** A `broken` response closes the connection in mid-response. */
+  end(how: 'complete' | 'broken'): void
+}
+
 /**
  * One request and its response. Only the first attempt to respond has any effect. If the client has already
  * disconnected, nothing is sent. Until the exchange is settled (responded to or abandoned), the request's body counts
@@ -84,6 +94,7 @@ export abstract class BaseExchange implements OrderedRequest, ArrivingRequest, C
   #trace: RequestTrace | undefined
   #moreHeaders: Header[] | undefined
   #whenSettled: Array<() => void> | undefined
+  #onStreamFail: ((detail: KvErrorDetail) => void) | undefined
 
   /** @param readAtMs the time at which the request was read, by `performance.now()` */
   constructor(method: string, path: string, connection: Connection, shared: HttpShared, readAtMs: number) {
@@ -126,6 +137,8 @@ export abstract class BaseExchange implements OrderedRequest, ArrivingRequest, C
    * Sends the response after the responses to earlier requests. If `response` is undefined, there is nothing to send.
    */
   protected abstract send(response: HttpResponse | undefined): void
+
+  protected abstract openStream(common: CommonHeaders, headers: readonly Header[]): BodyWriter
 
   /** Whether the exchange has a response or was abandoned. */
   get settled(): boolean {
@@ -235,15 +248,22 @@ export abstract class BaseExchange implements OrderedRequest, ArrivingRequest, C
   }
 
   /**
-   * Runs one step of the exchange. An exception is a bug of this program, never the client's fault: it is logged and
-   * causes a 500 response. A failed assertion is then thrown again, which stops the process.
+   * Runs one step of the exchange, and charges it to the clients' time slice. An exception is a bug of this program: it
+   * is logged and causes a 500 response. A failed assertion is then thrown again, which stops the process.
    */
   run(step: () => void): void {
     try {
-      step()
+      this.shared.gate.limits.slice.run(step)
     } catch (thrown) {
       this.#onException(thrown)
     }
+  }
+
+  /** Runs `step` when the scheduler next gives this client a turn, unless the request has ended by then. */
+  inTurn(step: () => void): void {
+    this.connection.permit.inTurn(() => {
+      if (!this.#settled) this.run(step)
+    })
   }
 
   /**
@@ -343,8 +363,19 @@ export abstract class BaseExchange implements OrderedRequest, ArrivingRequest, C
     this.#settle(status, 0, { status, common: noHeaders, headers, body: '', bodyBytes: 0, large: undefined })
   }
 
+  /**
+   * Begins a response whose body follows chunk by chunk. The caller ends the body, and settles the exchange with
+   * `abandon(200)`.
+   * @param onFail called instead of `fail` from now on, because the status cannot be changed any more
+   */
+  beginStream(common: CommonHeaders, onFail: (detail: KvErrorDetail) => void): BodyWriter {
+    this.#onStreamFail = onFail
+    return this.openStream(common, this.#moreHeaders ?? [])
+  }
+
   fail(detail: KvErrorDetail, { text = errorText(detail), more }: FailOptions = {}): void {
     if (this.#settled) return
+    if (this.#onStreamFail !== undefined) return this.#onStreamFail(detail)
     const status = statusByCode[detail.code]
     this.outcome = detail.code
     this.closeIfStale(detail)
@@ -365,11 +396,6 @@ export abstract class BaseExchange implements OrderedRequest, ArrivingRequest, C
    */
   abandon(status = CLIENT_GONE): void {
     this.#settle(status, this.responseBytes, undefined)
-  }
-
-  /** The headers that middleware has added. */
-  protected get moreHeaders(): readonly Header[] {
-    return this.#moreHeaders ?? []
   }
 
   #settle(status: number, responseBytes: number, response: HttpResponse | undefined): void {

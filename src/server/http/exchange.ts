@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { ANONYMOUS } from '../access/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
-import { type HttpResponse, BaseExchange } from './base-exchange.js'
+import { type BodyWriter, type HttpResponse, BaseExchange } from './base-exchange.js'
 import { readBody } from './request/body.js'
 import type { Connection } from './connection/connections.js'
 import { type HeaderName, PROXY_HEADERS, TERM_HEADERS } from './fast/head.js'
@@ -9,7 +9,6 @@ import { LARGE_RESPONSE_BYTES_MIN, type LargeResponse } from './response/large-r
 import { splitPath } from './paths.js'
 import {
   type CommonHeaders,
-  type FailOptions,
   type Header,
   responsesOverloaded,
   bodiesOverloaded,
@@ -44,7 +43,6 @@ export class Exchange extends BaseExchange {
    */
   #isContinued = false
   #isBodyRejected = false
-  #onStreamFail: ((detail: KvErrorDetail) => void) | undefined
   #leaveBodyQueue: (() => void) | undefined
 
   constructor(request: IncomingMessage, response: ServerResponse, connection: Connection, shared: HttpShared) {
@@ -132,23 +130,6 @@ export class Exchange extends BaseExchange {
     this.#leaveBodyQueue?.()
   }
 
-  /** Runs `step` when the scheduler next gives this client a turn, unless the request has ended by then. */
-  inTurn(step: () => void): void {
-    this.connection.permit.inTurn(() => {
-      if (!this.settled) this.run(step)
-    })
-  }
-
-  /**
-   * Runs `step`, a piece of this request's work, and charges its duration to the time slice that clients may use of the
-   * event loop. So work that a route does later, such as writing the response, is charged too.
-   */
-  override run(step: () => void): void {
-    this.shared.gate.limits.slice.run(() => {
-      super.run(step)
-    })
-  }
-
   /**
    * Responds with a report that is computed once for all concurrent requests (`RequestCoalescer`).
    * @param key names the report, with everything that it depends on
@@ -191,19 +172,26 @@ export class Exchange extends BaseExchange {
     readBody(this, sizeBytesMax, use)
   }
 
-  /**
-   * Sends the head of a response whose body follows chunk by chunk. The caller ends the response, and settles the
-   * exchange with `abandon(200)`.
-   * @param onFail called instead of `fail` from now on, because the status cannot be changed any more
-   */
-  beginStream(common: CommonHeaders, onFail: (detail: KvErrorDetail) => void): void {
-    this.#onStreamFail = onFail
-    this.response.writeHead(200, [...common.pairs, ...this.moreHeaders])
-  }
-
-  override fail(detail: KvErrorDetail, options?: FailOptions): void {
-    if (this.#onStreamFail === undefined) super.fail(detail, options)
-    else if (!this.settled) this.#onStreamFail(detail)
+  protected override openStream(common: CommonHeaders, headers: readonly Header[]): BodyWriter {
+    const { request, response, shared } = this
+    response.writeHead(200, [...common.pairs, ...headers])
+    return {
+      unsentBytes: () => response.writableLength,
+      write(content, onSent) {
+        // Corks the socket explicitly. Otherwise node:http would write at the next tick, and `writableLength` would not
+        // yet tell whether the client keeps up.
+        response.socket?.cork()
+        response.write(content, 'latin1', onSent)
+        response.socket?.uncork()
+      },
+      // Ends the response only once the kernel has all of it. Otherwise node:http would see an idle connection, and
+      // might close it early.
+      end: (how) =>
+        response.write('', () => {
+          if (how === 'broken') request.socket.destroySoon()
+          else response.end(() => shared.stopping && this.isNewest && request.socket.destroySoon())
+        })
+    }
   }
 
   protected override send(outgoing: HttpResponse | undefined): void {

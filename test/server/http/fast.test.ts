@@ -94,6 +94,10 @@ const targets = fc
   .map((parts) => parts.join(''))
 const withMethod = (method: string, bytes: Buffer): Buffer =>
   Buffer.concat([Buffer.from(method), bytes.subarray('POST'.length)])
+const SET = '{"operations":[{"op":"set","key":"t","value":"v"}]}'
+const GET = '{"operations":[{"op":"get","key":"t"}]}'
+const transactions = (json: string, headers: Record<string, string> = {}): Buffer =>
+  post('/v1/transactions', `{"transactions":[${json}]}`, headers)
 const storeRequests = fc.oneof(
   fc
     .tuple(fc.constantFrom('PUT', 'GET', 'DELETE'), targets, values, terms)
@@ -105,6 +109,7 @@ const storeRequests = fc.oneof(
     .map(([value, headers]) =>
       post('/v1/batch', `{"operations":[{"op":"set","key":"ä","value":"${value}"}]}`, headers)
     ),
+  fc.tuple(fc.constantFrom(SET, GET, '1', `${SET},{}`), terms).map(([json, headers]) => transactions(json, headers)),
   terms.map((headers) => post('/set', 'key=s&value=v', headers))
 )
 const plain = fc.oneof(
@@ -178,7 +183,16 @@ async function talk(client: RawHttpClient, { requests, boundaries, last }: Talk)
   await sendChunks(client, last, boundaries)
   client.socket.end()
   await client.closed
-  return client.rest.toString('latin1').replaceAll(/^Date: .*$/gm, 'Date')
+  // Only writes of one key have a defined order, so a revision is replaced by the sign of its change.
+  const revisions = new Map<string, number>()
+  return client.rest
+    .toString('latin1')
+    .replaceAll(/^Date: .*$/gm, 'Date')
+    .replaceAll(/({"(?:key|deleted)":[^,]*,"revision":)(\d+)/g, (_, start: string, digits: string) => {
+      const change = Math.sign(Number(digits) - (revisions.get(start) ?? 0))
+      revisions.set(start, Number(digits))
+      return `${start}${change}`
+    })
 }
 
 async function sendChunks(client: RawHttpClient, bytes: Buffer, boundaries: readonly number[]): Promise<void> {
@@ -281,6 +295,23 @@ suite('the fast path', ({ test }) => {
       for (let index = 0; index < 1000; index++)
         expect.is((await client.readResponse()).body.toString(), `{"key":"${index}","revision":${index + 1}}`)
       client.close()
+    }))
+
+  test('streams the results of slow transactions, and then sends the responses to later requests', () =>
+    withFixture({}, async ({ port, node }) => {
+      // The errors of the second request are so long that its response is a stream from the beginning.
+      const invalid = `{"${'x'.repeat(100)}":1},`.repeat(600)
+      const client = new RawHttpClient(port).send(
+        Buffer.concat([transactions(`1,${SET}`), transactions(invalid + SET), get('a', 'Connection: close')])
+      )
+      await until('the first result has arrived', () => client.rest.includes('"index":0'))
+      node.scripted.onCall = respondByChecks
+      respondByChecks(await node.scripted.next('transact'))
+      await client.closed
+      const [first = '', second = '', third = ''] = client.rest.toString().split(/(?=HTTP\/1\.1 )/)
+      expect.match(first, /chunked.*"index":1,"revision":3.*\r\n0\r\n\r\n$/s)
+      expect.match(second, /chunked.*"index":600,"revision":3.*\r\n0\r\n\r\n$/s)
+      expect.match(third, /^HTTP\/1\.1 404/)
     }))
 
   test('passes a request to node:http only when the requests before it have completed', () =>

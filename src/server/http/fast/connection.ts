@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import { PIPELINED_REQUESTS_MAX, keepOpen } from '../connection/connections.js'
 import type { Connection } from '../connection/connections.js'
-import type { HttpResponse } from '../base-exchange.js'
+import type { BodyWriter, HttpResponse } from '../base-exchange.js'
 import { FastPathExchange } from './exchange.js'
 import { SocketReader } from '../../../net/sockets/index.js'
 import type { OtherProtocol } from '../../../net/sockets/index.js'
@@ -15,9 +15,10 @@ import { parseSet, parseSetQuery } from '../store/get-set-requests.js'
 import { getValue, setValue } from '../store/get-set-handlers.js'
 import { bodyFormat, validateCharset } from '../request/media.js'
 import { RequestError } from '../request/request-error.js'
+import type { CommonHeaders, Header } from '../response/reply.js'
 import type { HttpShared } from '../shared.js'
 import { truncatedRequest, endWithError } from '../connection/socket-errors.js'
-import { serveTransaction } from '../store/transaction-routes.js'
+import { serveTransaction, serveTransactions } from '../store/transaction-routes.js'
 import { keyRequest } from '../store/key-routes.js'
 
 const NOTHING = Buffer.alloc(0)
@@ -140,6 +141,30 @@ export class FastPathConnection {
     if (exchanges.length > 0) return
     if (this.#paused) this.#resume()
     else if (this.#isHalfClosed) this.#endOwnSide()
+  }
+
+  /** Begins a chunked response. Only `/v1/transactions` has one, and it runs after all earlier requests. */
+  openStream(exchange: FastPathExchange, common: CommonHeaders, more: readonly Header[]): BodyWriter {
+    assert(this.#exchanges[0] === exchange || !this.open, 'the earlier requests have their responses')
+    const socket = this.#socket
+    const response = { status: 200, common, headers: [...more, 'Transfer-Encoding', 'chunked'] }
+    let head = this.#front.headWriter.write(response, exchange.isLast, performance.now())
+    const write = (content: string | Buffer, onSent?: () => void): void => {
+      if (!this.open) return
+      socket.cork()
+      socket.write(`${head}${content.length.toString(16)}\r\n`, 'latin1')
+      socket.write(content, 'latin1')
+      socket.write('\r\n', 'latin1', onSent)
+      socket.uncork()
+      head = ''
+    }
+    const end: BodyWriter['end'] = (how) => {
+      if (how === 'complete') write('')
+      this.#exchanges.shift()
+      this.#afterResponse(how === 'broken' || this.#closesAfter(exchange.isLast))
+      this.sendReadyResponses()
+    }
+    return { unsentBytes: () => socket.writableLength, write, end }
   }
 
   readonly #onData = (chunk: Buffer): void => {
@@ -281,11 +306,19 @@ export class FastPathConnection {
     exchange.begin(() => {
       if (path === '/get') getValue(exchange, query)
       else if (path === '/v1/batch') serveTransaction(exchange, query)
+      else if (path === '/v1/transactions') this.#serveTransactions(exchange, query)
       else if (path !== '/set') keyRequest(exchange, bytes.subarray(headReader.keyStart, headReader.keyEnd), query)
       else if (exchange.reserveBodyBytes(body.length))
         this.#set(exchange, query, headReader.header('content-type'), body)
     })
     if (exchange.isLast) this.#isCloseRequested = true // a later request would get no response
+  }
+
+  /** These charge their own steps to the time slice, so that time must not be charged again. */
+  #serveTransactions(exchange: FastPathExchange, query: Buffer): void {
+    this.#front.shared.gate.limits.slice.spend(this.#sinceMs)
+    exchange.run(() => serveTransactions(exchange, query))
+    this.#sinceMs = performance.now()
   }
 
   #set(exchange: FastPathExchange, query: Buffer, contentType: string | undefined, body: Buffer): void {
@@ -335,11 +368,9 @@ export class FastPathConnection {
   #send(response: HttpResponse, isLast: boolean): void {
     const { body, large } = response
     const socket = this.#socket
-    const more = this.#exchanges.length > 0 || this.#isFollowed || this.#unread !== undefined
-    // Only the last pending response may close the connection. Otherwise later responses would be lost.
-    const closing = isLast || (this.#front.shared.stopping && !more && socket.readableLength === 0)
+    const closing = this.#closesAfter(isLast)
     const text = this.#front.headWriter.write(response, closing, this.record.activeAtMs)
-    if ((more || large !== undefined) && !this.#corked) this.#cork()
+    if ((this.#hasMoreRequests || large !== undefined) && !this.#corked) this.#cork()
     if (large === undefined) {
       socket.write(text + asLatin1(body, response.bodyBytes), 'latin1')
     } else {
@@ -347,6 +378,20 @@ export class FastPathConnection {
       socket.write(text, 'latin1')
       socket.write(body, large.onFlushed)
     }
+    this.#afterResponse(closing)
+  }
+
+  get #hasMoreRequests(): boolean {
+    return this.#exchanges.length > 0 || this.#isFollowed || this.#unread !== undefined
+  }
+
+  /** While the node stops, only the last pending response closes the connection. Otherwise later ones would be lost. */
+  #closesAfter(isLast: boolean): boolean {
+    return isLast || (this.#front.shared.stopping && !this.#hasMoreRequests && this.#socket.readableLength === 0)
+  }
+
+  #afterResponse(closing: boolean): void {
+    const socket = this.#socket
     if (!closing) return keepOpen(this.record)
     this.record.closing = true
     // Closing the socket loses nothing that is already in the kernel's send buffer: the kernel still sends it.

@@ -1,5 +1,6 @@
-import { type HttpResponse, BaseExchange } from '../base-exchange.js'
+import { type BodyWriter, type HttpResponse, BaseExchange } from '../base-exchange.js'
 import type { Connection } from '../connection/connections.js'
+import type { CommonHeaders, Header } from '../response/reply.js'
 import type { HttpShared } from '../shared.js'
 import type { HeadReader, HeaderName } from './head.js'
 
@@ -7,6 +8,7 @@ import type { HeadReader, HeaderName } from './head.js'
 interface ResponseQueue {
   readonly record: Connection
   sendReadyResponses(): void
+  openStream(exchange: FastPathExchange, common: CommonHeaders, headers: readonly Header[]): BodyWriter
 }
 
 /** A request that was read without node:http, and its response. */
@@ -61,9 +63,13 @@ export class FastPathExchange extends BaseExchange {
     if (this.reserveBodyBytes(this.#body.length)) use(this.#body)
   }
 
+  protected override openStream(common: CommonHeaders, headers: readonly Header[]): BodyWriter {
+    return this.#queue.openStream(this, common, headers)
+  }
+
   protected override send(response: HttpResponse | undefined): void {
     this.response = response
-    this.isLast ||= this.mustClose
+    if (response !== undefined) this.isLast ||= this.mustClose
     this.#queue.sendReadyResponses()
   }
 }

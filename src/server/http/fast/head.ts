@@ -47,6 +47,7 @@ function fastRoute(start: string, path: string): FastRoute {
 const ROUTES = [
   fastRoute('GET /get?', '/get'),
   fastRoute('POST /set', '/set'),
+  fastRoute('POST /v1/transactions', '/v1/transactions'),
   fastRoute('POST /v1/batch', '/v1/batch'),
   ...['PUT', 'GET', 'DELETE'].flatMap((method) => [
     fastRoute(`${method} /v1/kv/`, KEY_PATH),
@@ -279,6 +280,7 @@ export class HeadReader {
     at += VERSION.length
     if (at === bytes.length) return 'unfinished'
     this.#isHttp10 = bytes[at] === ZERO
+    if (this.#isHttp10 && this.route.path === '/v1/transactions') return 'unsupported' // it has no chunked responses
     return this.#isHttp10 || bytes[at] === ONE ? match(bytes, at + 1, LINE_END) : 'unsupported'
   }
 

@@ -21,9 +21,8 @@ const SMALL_RESPONSES_TIMEOUT_FACTOR = 2
 const LARGE_REQUESTS_SHARE = 1 / 8
 
 /**
- * Serves simple requests for one key, and batches, directly, to save the 20 µs that node:http needs per request. Every
- * connection starts here. At the first request of another kind, the connection is handed over to node:http, and stays
- * there.
+ * Serves simple requests for one key, and transactions, directly, to save the 20 µs that node:http needs per request.
+ * Every connection starts here. At the first request of another kind, it is handed over to node:http for good.
  */
 export class FastPathServer implements FastPathContext {
   readonly shared: HttpShared

@@ -1,7 +1,7 @@
 import type { ClientUsage } from '../../access/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
 import type { ResourceBudget } from '../../../ports/index.js'
-import type { Exchange } from '../exchange.js'
+import type { BaseExchange, BodyWriter } from '../base-exchange.js'
 import { LARGE_RESPONSE_BYTES_MIN } from './large-response.js'
 import type { CommonHeaders } from './reply.js'
 
@@ -85,17 +85,16 @@ function flushSome(): void {
  * call. A client that reads nothing is disconnected by `ConnectionRegistry.closeStalled`.
  */
 export class ResponseStream {
-  readonly #exchange: Exchange
+  readonly #exchange: BaseExchange
+  readonly #body: BodyWriter
   readonly #owner: StreamOwner
   #text = ''
   #wasFull = false
 
-  constructor(exchange: Exchange, headers: CommonHeaders, owner: StreamOwner) {
+  constructor(exchange: BaseExchange, headers: CommonHeaders, owner: StreamOwner) {
     this.#exchange = exchange
     this.#owner = owner
-    exchange.beginStream(headers, (detail) => {
-      owner.onFail(detail)
-    })
+    this.#body = exchange.beginStream(headers, (detail) => owner.onFail(detail))
   }
 
   /**
@@ -103,7 +102,7 @@ export class ResponseStream {
    */
   hasCapacity(): boolean {
     if (this.#text.length >= FULL_BYTES) this.flush()
-    this.#wasFull = this.#exchange.response.writableLength >= FULL_BYTES
+    this.#wasFull = this.#body.unsentBytes() >= FULL_BYTES
     return !this.#wasFull
   }
 
@@ -122,7 +121,7 @@ export class ResponseStream {
    * and hide that the client reads nothing.
    */
   writeIfIdle(latin1: string): void {
-    if (this.#text === '' && this.#exchange.response.writableLength === 0) this.writeText(latin1)
+    if (this.#text === '' && this.#body.unsentBytes() === 0) this.writeText(latin1)
   }
 
   /**
@@ -168,29 +167,16 @@ export class ResponseStream {
    */
   end(how: 'complete' | 'broken'): void {
     this.flush()
-    const { response, request, shared } = this.#exchange
+    // The body must end before a pipelined request begins its response.
+    this.#exchange.whenSettled(() => this.#body.end(how))
     this.#exchange.abandon(200)
-    // Ends the response only once the kernel has all of it. Otherwise node:http would see an idle connection, and might
-    // close it early.
-    response.write('', () => {
-      if (how === 'complete')
-        response.end(() => {
-          if (shared.stopping && this.#exchange.isNewest) request.socket.destroySoon()
-        })
-      else request.socket.destroySoon()
-    })
   }
 
   #send(content: string | Buffer, onSent: () => void): void {
-    const { response } = this.#exchange
     if (this.#exchange.settled) return
     this.#exchange.responseBytes += content.length
     this.#exchange.client.countBytes(content.length)
-    // Corks the socket explicitly. Otherwise node:http would write at the next tick, and `writableLength` would not yet
-    // tell whether the client keeps up.
-    response.socket?.cork()
-    response.write(content, 'latin1', onSent)
-    response.socket?.uncork()
+    this.#body.write(content, onSent)
   }
 
   readonly #onSent = (): void => {

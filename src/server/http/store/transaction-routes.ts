@@ -93,13 +93,7 @@ export const transactionRoutes: Route[] = [
     fields: { timeout, consistency },
     body: { content: { 'application/json': transactionsSchema } },
     responses: { 200: { description: 'A line for each transaction, in any order.', items: { [NDJSON]: lineSchema } } },
-    serve(exchange) {
-      if (exchange.header('idempotency-key') !== undefined)
-        return exchange.fail(badRequest('Idempotency-Key', 'is for one transaction; give each a slot instead').detail)
-      withRequest(exchange, queryBytes(exchange.query), TRANSACTIONS_FORM, parseTransactionList, (list, options) =>
-        exchange.runInOrder(MANY_KEYS, () => new TransactionStream(exchange, list, options).start())
-      )
-    }
+    serve: (exchange) => serveTransactions(exchange, queryBytes(exchange.query))
   },
   {
     id: 'commands',
@@ -141,6 +135,15 @@ function withRequest<Parsed>(
     return fields instanceof RequestError ? fields : parse(fields)
   }
   withJsonBody(exchange, BATCH_BODY_BYTES_MAX, parseJson, (parsed) => use(parsed, { timeoutMs, consistency }))
+}
+
+/** Serves `/v1/transactions`. */
+export function serveTransactions(exchange: BaseExchange, query: Buffer): void {
+  if (exchange.header('idempotency-key') !== undefined)
+    return exchange.fail(badRequest('Idempotency-Key', 'is for one transaction; give each a slot instead').detail)
+  withRequest(exchange, query, TRANSACTIONS_FORM, parseTransactionList, (list, options) =>
+    exchange.runInOrder(MANY_KEYS, () => new TransactionStream(exchange, list, options).start())
+  )
 }
 
 /** Serves a request that is one transaction: a batch, or Redis commands. */

@@ -1,7 +1,7 @@
 import type { KvErrorDetail } from '../../../base/index.js'
 import { returnsValue } from '../../../../protocols/kv/index.js'
 import type { StoreOptions } from '../../../ports/index.js'
-import type { Exchange } from '../exchange.js'
+import type { BaseExchange } from '../base-exchange.js'
 import { RequestError } from '../request/request-error.js'
 import { errorText, statusByCode } from '../response/error-status.js'
 import { JsonWriter } from '../response/json-writer.js'
@@ -38,7 +38,7 @@ const taggedInteger = (integer: bigint): unknown => ({ integer: String(integer) 
  * its own against the client's limits.
  */
 export class TransactionStream implements StreamOwner {
-  readonly #exchange: Exchange
+  readonly #exchange: BaseExchange
   readonly #request: TransactionList
   readonly #options: QueryOptions
   readonly #deadlineMs: number
@@ -62,7 +62,7 @@ export class TransactionStream implements StreamOwner {
   #stream: ResponseStream | undefined
   #isTurnDue = false
 
-  constructor(exchange: Exchange, request: TransactionList, options: QueryOptions) {
+  constructor(exchange: BaseExchange, request: TransactionList, options: QueryOptions) {
     this.#exchange = exchange
     this.#request = request
     this.#options = options
