@@ -377,7 +377,7 @@ export class NodePool {
     signal?: AbortSignal,
     status?: number
   ): Promise<HttpExchange> {
-    const { method, body, waitMs = 0, deadlineMs = attemptMs } = request
+    const { method, body, pool, waitMs = 0, deadlineMs = attemptMs } = request
     const query = deadlineMs === 'none' ? '' : `${request.path.includes('?') ? '&' : '?'}timeout=${deadlineMs}`
     const headers = await this.#buildHeaders(request, node)
     signal?.throwIfAborted()
@@ -395,7 +395,7 @@ export class NodePool {
         }
       })
     })
-    const found = await exchange.send(this.#sender, { method, path: request.path + query, headers, body }, signal)
+    const found = await exchange.send(this.#sender, { method, path: request.path + query, headers, body, pool }, signal)
     this.#hasResponded = true
     return status === undefined || found === status ? exchange : exchange.throwError()
   }

@@ -291,7 +291,9 @@ export class RequestBatcher {
       path: calls[0]!.lane % 2 === 1 ? '/v1/transactions?consistency=local' : '/v1/transactions',
       headers: JSON_TYPE,
       body: `{"session":"${this.#session.id}","transactions":[${calls.map(encodeAttempt).join()}]}`,
-      effect: 'repeatable'
+      effect: 'repeatable',
+      // A request for another route would take the connection off the node's fast path.
+      pool: 'transactions'
     } as const
     const fail = (failures: ReadonlyArray<readonly [Call, GoKeyDbError]>): void => {
       const temporary = failures.find(([, error]) => isTemporary(error))

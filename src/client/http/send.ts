@@ -26,6 +26,8 @@ export interface Outgoing {
   readonly path: string
   readonly headers?: Readonly<Record<string, string>> | undefined
   readonly body?: string | Uint8Array<ArrayBuffer> | undefined
+  /** In Node.js, only requests with the same pool name share connections. */
+  readonly pool?: string | undefined
 }
 
 /** A response whose headers have arrived. */
@@ -104,14 +106,16 @@ export function validateCertificate({ cert, key }: ClientCertificate): string | 
 export function moduleSender(
   tls: Partial<Record<'cert' | 'key' | 'ca', string> & { rejectUnauthorized: boolean }>
 ): Sender {
-  const agents: { 'node:http'?: Agent; 'node:https'?: Agent } = {}
+  const agents = new Map<string, Agent>()
   return {
-    send: (url, { method, path, headers, body }, signal) =>
+    send: (url, { method, path, headers, body, pool = '' }, signal) =>
       new Promise((resolve, reject) => {
         const isTls = url.startsWith('https:')
-        const name = isTls ? 'node:https' : 'node:http'
-        const module = process.getBuiltinModule(name)
-        const agent = (agents[name] ??= new module.Agent({ keepAlive: true, timeout: IDLE_MS_MAX, ...(isTls && tls) }))
+        const module = process.getBuiltinModule(isTls ? 'node:https' : 'node:http')
+        const agentName = isTls ? `TLS ${pool}` : pool
+        const agent =
+          agents.get(agentName) ?? new module.Agent({ keepAlive: true, timeout: IDLE_MS_MAX, ...(isTls && tls) })
+        agents.set(agentName, agent)
         let isConnected = false
         const sent = module.request(url, { method, path, headers, agent, signal }, (response) => {
           resolve({
@@ -133,7 +137,7 @@ export function moduleSender(
         sent.end(body)
       }),
     close() {
-      for (const agent of Object.values(agents)) agent.destroy()
+      for (const agent of agents.values()) agent.destroy()
     }
   }
 }
