@@ -314,6 +314,19 @@ suite('the fast path', ({ test }) => {
       expect.match(third, /^HTTP\/1\.1 404/)
     }))
 
+  test('begins as many reads at once as the previous request on the connection has shown to be small', () =>
+    withFixture({}, async ({ port, node }) => {
+      const request = transactions(Array<string>(100).fill(GET).join())
+      const client = new RawHttpClient(port)
+      node.scripted.onCall = respondByChecks
+      await client.send(request).readResponse()
+      node.scripted.onCall = () => {}
+      client.send(request)
+      await until('all reads are in flight', () => node.scripted.calls.length === 200)
+      node.scripted.calls.slice(100).forEach(respondByChecks)
+      client.close()
+    }))
+
   test('passes a request to node:http only when the requests before it have completed', () =>
     withFixture({}, async ({ port, node }) => {
       node.mode = { kind: 'never' }

@@ -2,6 +2,7 @@ import type { KvErrorDetail } from '../../../base/index.js'
 import { returnsValue } from '../../../../protocols/kv/index.js'
 import type { StoreOptions } from '../../../ports/index.js'
 import type { BaseExchange } from '../base-exchange.js'
+import type { Connection } from '../connection/connections.js'
 import { RequestError } from '../request/request-error.js'
 import { errorText, statusByCode } from '../response/error-status.js'
 import { JsonWriter } from '../response/json-writer.js'
@@ -28,6 +29,8 @@ const STEP_COUNT = 128
  * 8 MiB. The limit grows by one after a small response, and halves after a large one.
  */
 const WINDOW = { first: 64, min: 4 }
+/** A request begins with the window of the previous one on its connection, so that its reads share one read index. */
+const lastWindows = new WeakMap<Connection, number>()
 
 const KEEPS_ALIVE = { getsKeepAlives: true }
 
@@ -54,7 +57,7 @@ export class TransactionStream implements StreamOwner {
    * number.
    */
   #readingCount = 0
-  #window = WINDOW.first
+  #window: number
   /** For each transaction's index, whether its result line was written. */
   readonly #hasResult: Uint8Array
   /** The result lines (NDJSON) that have not been sent yet. */
@@ -67,6 +70,7 @@ export class TransactionStream implements StreamOwner {
     this.#request = request
     this.#options = options
     this.#deadlineMs = performance.now() + options.timeoutMs
+    this.#window = lastWindows.get(exchange.connection) ?? WINDOW.first
     this.#hasResult = new Uint8Array(request.transactions.length)
   }
 
@@ -235,6 +239,7 @@ export class TransactionStream implements StreamOwner {
 
   #end(): void {
     const exchange = this.#exchange
+    lastWindows.set(exchange.connection, Math.min(this.#window, STEP_COUNT))
     if (this.#stream === undefined && exchange.hasResponseBudget(this.#lines.size))
       return exchange.succeed(this.#lines.bytes, lineHeaders)
     this.#flush()
