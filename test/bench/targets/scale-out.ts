@@ -85,11 +85,14 @@ const VALKEY_ROWS: readonly Row[] = [
   ['`valkey-benchmark --cluster`: sets', 3, (target) => valkeyLoad(target, 'set')],
   ['`valkey-benchmark --cluster`: gets', 3, (target) => valkeyLoad(target, 'get')]
 ]
-const ROWS: readonly Row[] = [
+const ROUTED_ROWS: readonly Row[] = [
   ['HTTP at the master: sets', 3, (target) => httpLoad(target, 'set', CONNECTIONS_PER_NODE, true)],
   ['`connect`: sets', 3, (target) => connectLoad(target, 'set')],
   ['`connect`: gets', 3, (target) => connectLoad(target, 'get')],
-  ...VALKEY_ROWS,
+  ...VALKEY_ROWS
+]
+const ROWS: readonly Row[] = [
+  ...ROUTED_ROWS,
   ['HTTP at any node, 32 connections each: sets', 1, (target) => httpLoad(target, 'set', CONNECTIONS_PER_NODE)],
   ['HTTP at any node, 256 connections each: sets', 1.5, (target) => httpLoad(target, 'set', 256)],
   ['HTTP at any node, 256 connections each: gets', 1.5, (target) => httpLoad(target, 'get', 256)]
@@ -228,20 +231,20 @@ async function startValkey(nodes: number): Promise<Side> {
   })
 }
 
-/** Compares `--nodes` with three. For another size than twelve, the target is that routed clients lose no capacity. */
+/** Compares `--nodes` with three. Another size than twelve has one target: that routed clients lose no capacity. */
 export async function measureScaleOut({ nodes = 12, only }: RunOptions): Promise<string> {
-  const rows = ROWS.filter(([title]) => title.includes(only))
-  const valkeyRows = rows.filter((row) => VALKEY_ROWS.includes(row))
+  const rows = (nodes === 12 ? ROWS : ROUTED_ROWS).filter(([title]) => title.includes(only))
+  const valkeyRows = rows.filter((row) => nodes === 12 && VALKEY_ROWS.includes(row))
   const ours = await compare(rows, startGoKeyDb, nodes, WARM_UP_SECONDS)
   const theirs = valkeyRows.length > 0 ? await compare(valkeyRows, startValkey, nodes, { first: 0, later: 0 }) : []
   const missed: string[] = []
   const lines = rows.map((row, at) => {
     const [title, ratioMin] = row
     const { small, large, ratio } = ours[at]!
-    const target = nodes === 12 ? ratioMin : Number(!title.includes('any node'))
+    const target = nodes === 12 ? ratioMin : 1
     if (ratio < target) missed.push(title)
     const valkey = theirs[valkeyRows.indexOf(row)]?.ratio.toFixed(2) ?? ''
-    return `| ${[title, Math.round(small), Math.round(large), ratio.toFixed(2), target || '', valkey].join(' | ')} |`
+    return `| ${[title, Math.round(small), Math.round(large), ratio.toFixed(2), target, valkey].join(' | ')} |`
   })
   const head = `| clients | 3 nodes | ${nodes} nodes | ratio | target | ratio of Valkey Cluster |\n|${' --- |'.repeat(6)}`
   const table = `\n${head}\n${lines.join('\n')}`
@@ -254,7 +257,7 @@ export async function measureScaleOut({ nodes = 12, only }: RunOptions): Promise
  * that shares its core and caches with more processes needs more processor time for the same work.
  */
 export async function measureScaleOutLimit({ nodes = 12, only }: RunOptions): Promise<string> {
-  const rows = ROWS.filter(([title]) => title.includes(only) && !title.includes('any node'))
+  const rows = ROUTED_ROWS.filter(([title]) => title.includes(only))
   const comparisons = await compare(rows, startSeparateClusters, nodes, WARM_UP_SECONDS)
   const lines = comparisons.map(({ ratio }, at) => `| ${rows[at]![0]} | ${ratio.toFixed(2)} |`)
   return `\n| clients | ratio |\n| --- | --- |\n${lines.join('\n')}`
