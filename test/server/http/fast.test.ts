@@ -1,5 +1,6 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import fc from 'fast-check'
-import { toRevision } from '../../../src/base/index.js'
+import { MIB, toRevision } from '../../../src/base/index.js'
 import { type StoreCall, rejectCall } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 import type { FakeMode } from './fake-node.js'
@@ -312,6 +313,27 @@ suite('the fast path', ({ test }) => {
       expect.match(first, /chunked.*"index":1,"revision":3.*\r\n0\r\n\r\n$/s)
       expect.match(second, /chunked.*"index":600,"revision":3.*\r\n0\r\n\r\n$/s)
       expect.match(third, /^HTTP\/1\.1 404/)
+    }))
+
+  test('continues a stream that begins while an earlier response fills the connection', () =>
+    withFixture({}, async ({ port, node }) => {
+      // Keep-alives, which would wake the stream too, come after half of the timeout.
+      const gets = (count: number): Buffer =>
+        post('/v1/transactions?timeout=60000', `{"transactions":[${Array<string>(count).fill(GET).join()}]}`)
+      const client = new RawHttpClient(port).send(Buffer.concat([gets(8), gets(200)]))
+      client.socket.pause()
+      const revision = toRevision(1)
+      const results = [{ kind: 'value', value: Buffer.alloc(MIB, 'v'), revision }] as const
+      for (let count = 0; count < 8; count++)
+        (await node.scripted.next('transact')).respond({ kind: 'committed', revision, results, ageMsMax: 0 })
+      await until('the second request has begun', () => node.scripted.calls.length > 0)
+      await sleep(100) // the response is a stream by then
+      node.scripted.onCall = (call) => setImmediate(respondByChecks, call)
+      node.scripted.calls.splice(0).forEach(respondByChecks)
+      client.socket.resume()
+      await until('all results have arrived', () => client.rest.includes('"index":199,'), 20_000)
+      expect.not.ok(client.rest.includes('"error"'))
+      client.close()
     }))
 
   test('begins as many reads at once as the previous request on the connection has shown to be small', () =>

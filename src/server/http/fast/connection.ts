@@ -149,12 +149,18 @@ export class FastPathConnection {
     const socket = this.#socket
     const response = { status: 200, common, headers: [...more, 'Transfer-Encoding', 'chunked'] }
     let head = this.#front.headWriter.write(response, exchange.isLast, performance.now())
+    let unsentCount = 0
+    keepOpen(this.record)
     const write = (content: string | Buffer, onSent?: () => void): void => {
       if (!this.open) return
+      unsentCount++
       socket.cork()
       socket.write(`${head}${content.length.toString(16)}\r\n`, 'latin1')
       socket.write(content, 'latin1')
-      socket.write('\r\n', 'latin1', onSent)
+      socket.write('\r\n', 'latin1', () => {
+        unsentCount--
+        onSent?.()
+      })
       socket.uncork()
       head = ''
     }
@@ -164,7 +170,8 @@ export class FastPathConnection {
       this.#afterResponse(how === 'broken' || this.#closesAfter(exchange.isLast))
       this.sendReadyResponses()
     }
-    return { unsentBytes: () => socket.writableLength, write, end }
+    // Earlier responses alone must not make the stream full, because no `onSent` would tell when they have left.
+    return { unsentBytes: () => (unsentCount > 0 ? socket.writableLength : 0), write, end }
   }
 
   readonly #onData = (chunk: Buffer): void => {
