@@ -1,9 +1,11 @@
 import { Backoff, exponentialDelays } from '../../base/backoff.js'
 import {
+  afterInput,
   GoKeyDbError,
   invalidArgument,
   IS_WORKERD,
   isTemporary,
+  linkSignals,
   messageOf,
   nowMs,
   scopeToRequest,
@@ -22,7 +24,7 @@ import type { Effect, JsonObject } from './failures.js'
 import { readObjects, parseObject } from './json.js'
 import { RequestRouter } from './request-router.js'
 import type { Affinity } from './request-router.js'
-import { createSender } from './send.js'
+import { createSender, IDLE_MS_MAX } from './send.js'
 import type { Incoming, Outgoing, Sender, SenderOptions } from './send.js'
 
 /**
@@ -143,7 +145,7 @@ export class NodePool {
     this.#discovers = discover
     this.#routes = discover && options.routes === true
     this.#rewriteUrl = options.rewriteUrl ?? ((url) => url)
-    this.#sender = createSender(options)
+    this.#sender = createSender(options, (url) => this.#expireCheck(url))
     this.#router = new RequestRouter({
       current: () => this.#current,
       check: (node) => succeeds(this.#members(node, CHECK_MS, this.#closing.signal)),
@@ -247,13 +249,20 @@ export class NodePool {
     signal?: AbortSignal,
     status?: number
   ): Promise<HttpExchange> {
-    if (this.#discovers && nowMs() > node.learnedAtMs + LEARN_EVERY_MS) {
+    if (this.#discovers && this.#isCheckDue(node)) {
       // In workerd, a pending fetch may belong to another request, and never settle.
       if (node.learning === undefined || IS_WORKERD) node.learning = this.#learn(node, attemptMs)
       if (this.#given.includes(node.url)) node.learning.catch(() => false)
       else await node.learning
     }
     return this.#send(node, request, attemptMs, signal, status)
+  }
+
+  /** Once its connections have been closed as idle, a discovered address may lead to another node. */
+  #isCheckDue({ url, learnedAtMs, succeededAtMs }: Node): boolean {
+    const now = nowMs()
+    if (now > learnedAtMs + LEARN_EVERY_MS) return true
+    return now > Math.max(learnedAtMs, succeededAtMs) + IDLE_MS_MAX && !this.#given.includes(url)
   }
 
   recordSuccess(node: Node): void {
@@ -270,8 +279,14 @@ export class NodePool {
     const isUnresponsive = error.code === 'unreachable' || error.code === 'tls_failed'
     // Extends the node's backoff only if none is running, so that simultaneous failures count as one.
     if (isUnresponsive && now >= node.avoidance.untilMs) node.avoidance.recordFailure(now)
-    if (isUnresponsive && !this.#given.includes(node.url)) node.learnedAtMs = -Infinity // another node may reuse the address
+    if (isUnresponsive) this.#expireCheck(node.url)
     this.#moveOn(node)
+  }
+
+  /** Has a discovered address checked before its next use, because another node may take it over. */
+  #expireCheck(url: string): void {
+    const node = this.#nodes.find((each) => each.url === url)
+    if (node !== undefined && !this.#given.includes(url)) node.learnedAtMs = -Infinity
   }
 
   /**
@@ -421,8 +436,12 @@ export class NodePool {
    * Fetches the member list from a node. If its address was discovered and not configured, every error counts as
    * `unreachable`, because the address may by now belong to something other than this cluster.
    */
-  async #members(node: Node, attemptMs: number, signal: AbortSignal | undefined): Promise<readonly JsonObject[]> {
+  async #members(node: Node, attemptMs: number, caller: AbortSignal | undefined): Promise<readonly JsonObject[]> {
     const isGiven = this.#given.includes(node.url)
+    // An attempt ends only by silence, and another service at a discovered address may send bytes for ever.
+    const ended = linkSignals(caller)
+    const { signal } = ended
+    const cancel = afterInput(isGiven ? Infinity : 2 * attemptMs, () => ended.abort())
     try {
       if (!isGiven && this.#token !== undefined) {
         const { body } = await this.#probe(node, attemptMs, signal)
@@ -455,6 +474,9 @@ export class NodePool {
       if (isGiven) throw error
       const isUnresponsive = error instanceof GoKeyDbError && error.code === 'unreachable'
       throw unreachable(node.url, isUnresponsive ? error.cause : new Error(messageOf(error), { cause: error }), false)
+    } finally {
+      cancel()
+      ended.abort()
     }
   }
 }

@@ -52,7 +52,7 @@ export interface Sender {
  * How long an idle connection is kept. The client closes it before a node or a proxy does, because a write on a closing
  * connection has an unknown outcome.
  */
-const IDLE_MS_MAX = 4000
+export const IDLE_MS_MAX = 4000
 /** The `fetch` error codes of Node.js and Bun that mean no connection was made. Browsers expose no such codes. */
 const UNCONNECTED_CODES = ['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'UND_ERR_CONNECT_TIMEOUT', 'ConnectionRefused']
 
@@ -61,14 +61,18 @@ const pemOf = (pem: string | Uint8Array): string => (typeof pem === 'string' ? p
 
 /**
  * Creates the `Sender` for this runtime: one that uses the HTTP modules of Node.js, or `fetch`.
+ * @param onClosed called when a server has closed a connection; `fetch` does not report that
  * @throws {GoKeyDbError} if the options cannot be used in this runtime
  */
-export function createSender({ fetch: given, certificate, ca }: SenderOptions): Sender {
+export function createSender(
+  { fetch: given, certificate, ca }: SenderOptions,
+  onClosed?: (url: string) => void
+): Sender {
   const hasModules = given === undefined && !IS_WORKERD && host?.getBuiltinModule !== undefined
   if (certificate === undefined && ca === undefined) {
     // Use `fetch` in Deno and Bun, because they only emulate the HTTP modules of Node.js.
     const isNode = hasModules && host?.versions?.['deno'] === undefined && host?.versions?.['bun'] === undefined
-    return isNode ? moduleSender({}) : fetchSender(given ?? ((url, init) => fetch(url, init)))
+    return isNode ? moduleSender({}, onClosed) : fetchSender(given ?? ((url, init) => fetch(url, init)))
   }
   if (!hasModules)
     throw invalidArgument(
@@ -79,10 +83,13 @@ export function createSender({ fetch: given, certificate, ca }: SenderOptions): 
   if (error !== undefined) throw invalidArgument('options.certificate', `cannot be used: ${error}`)
   if (ca !== undefined && !pemOf(ca).includes('-----BEGIN '))
     throw invalidArgument('options.ca', 'is not PEM; give the contents of the file, not its path')
-  return moduleSender({
-    ...(certificate && { cert: pemOf(certificate.cert), key: pemOf(certificate.key) }),
-    ...(ca !== undefined && { ca: pemOf(ca) })
-  })
+  return moduleSender(
+    {
+      ...(certificate && { cert: pemOf(certificate.cert), key: pemOf(certificate.key) }),
+      ...(ca !== undefined && { ca: pemOf(ca) })
+    },
+    onClosed
+  )
 }
 
 /** Why a certificate cannot be presented, or undefined if it can. The text never quotes the key. Needs Node.js. */
@@ -104,7 +111,8 @@ export function validateCertificate({ cert, key }: ClientCertificate): string | 
 
 /** Sends with node:http and node:https, over connections that it keeps open. */
 export function moduleSender(
-  tls: Partial<Record<'cert' | 'key' | 'ca', string> & { rejectUnauthorized: boolean }>
+  tls: Partial<Record<'cert' | 'key' | 'ca', string> & { rejectUnauthorized: boolean }>,
+  onClosed?: (url: string) => void
 ): Sender {
   const agents = new Map<string, Agent>()
   return {
@@ -125,6 +133,7 @@ export function moduleSender(
           })
         })
         sent.on('socket', (socket) => {
+          if (!sent.reusedSocket) socket.once('end', () => onClosed?.(url))
           if (socket.connecting)
             socket.once(isTls ? 'secureConnect' : 'connect', () => {
               isConnected = true

@@ -164,6 +164,31 @@ suite('routing', ({ test }) => {
     })
   }
 
+  test('stops using a master whose address a stranger has taken over', async () => {
+    const cluster = new FakeCluster()
+    const db = await cluster.connect()
+    await cluster.waitForTrace('b0 d1', (key) => db.set(key, ''))
+    cluster.faults.set('d', denied)
+    await eventually(
+      'writes succeed again',
+      async () => (await cluster.trace((key) => db.set(key, ''))) === 'a1 b0',
+      15_000
+    )
+  })
+
+  test('ends the check of an address that sends bytes for ever', async () => {
+    const cluster = new FakeCluster()
+    let isCancelled = false
+    const endless = new ReadableStream({
+      pull: (controller) => sleep(50).then(() => (isCancelled ? undefined : controller.enqueue(Uint8Array.of(0x20)))),
+      cancel: () => void (isCancelled = true)
+    })
+    cluster.faults.set('d', () => Promise.resolve(new Response(endless)))
+    const db = await cluster.connect()
+    await cluster.waitForTrace('a1 b0', (key) => db.set(key, ''))
+    await eventually('the check has ended', () => isCancelled)
+  })
+
   test('is off without discovery', async () => {
     const cluster = new FakeCluster()
     const db = await cluster.connect({ discover: false, token: 'secret' })
