@@ -1,6 +1,7 @@
 import { bucketOf, slotOf } from '../../../src/core/placement/index.js'
 import type { MemberReport } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
+import { eventually } from '../../process/processes.js'
 import { converse, withRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
 import type { RespClient } from './resp-client.js'
@@ -173,6 +174,16 @@ suite('the cluster port', ({ test }) => {
         ['INFO keyspace', new RegExp(`db0:keys=${OWN_KEYS.length},`)],
         [['EVAL', "return #redis.call('keys', '*')", '0'], String(KEYS.length)]
       ])
+    }))
+
+  test('keeps the slots of open connections when this node stops being a master', () =>
+    withCluster(async (client, { connect, clusterPort, node }) => {
+      await converse(client, [[`SET ${AT_A} 1`, '+OK']])
+      const reports = node.partitions().map((report) => ({ ...report, master: 'b' }))
+      node.partitions = () => reports
+      await eventually('it is a replica', async () => (await readNodes(client)).includes('a myself,slave b'))
+      await converse(client, [['KEYS *', `["${AT_A}"]`]])
+      await converse(connect(clusterPort), [['KEYS *', '[]']])
     }))
 
   test("notifies only of this node's keys", () =>

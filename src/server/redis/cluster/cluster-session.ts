@@ -1,7 +1,8 @@
+import type { BucketRange } from '../../../base/index.js'
 import { bucketOf, slotOf } from '../../../core/placement/index.js'
 import type { Publication } from '../../../ports/index.js'
 import { SLOTS_PER_BUCKET } from './slot-map.js'
-import type { SlotMapCache } from './slot-map.js'
+import type { SlotMap, SlotMapCache } from './slot-map.js'
 
 /**
  * A redirection needs a map of at most this age, in ms. With older ones, the old and the new master of a partition would
@@ -20,14 +21,31 @@ export class ClusterSession {
   /** When each slot was last redirected. It is emptied once the last redirection is older than `RESEND_MS`. */
   readonly #movedAtMs = new Map<number, number>()
   #lastMovedMs = -Infinity
+  #lastOwnBuckets: readonly BucketRange[] = []
 
   constructor(slots: SlotMapCache) {
     this.slots = slots
+    this.#readMap()
+  }
+
+  /**
+   * The buckets of this connection's listings and notifications. They remain if this node is no master any more, because
+   * these never make a client read the map again.
+   */
+  get ownBuckets(): readonly BucketRange[] {
+    this.#readMap()
+    return this.#lastOwnBuckets
+  }
+
+  #readMap(nowMs?: number): SlotMap {
+    const map = this.slots.get(nowMs)
+    if (map.ownBuckets.length > 0) this.#lastOwnBuckets = map.ownBuckets
+    return map
   }
 
   /** Whether no command on one of these keys would be redirected. */
   servesAll(keys: readonly Uint8Array[], isWrite: boolean, nowMs: number): boolean {
-    const { redirections } = this.slots.get(nowMs)
+    const { redirections } = this.#readMap(nowMs)
     if (!isWrite && this.readsAnywhere && nowMs - this.#lastMovedMs > RESEND_MS) return true
     return keys.every((key) => redirections[bucketOf(key)] === undefined)
   }
@@ -62,6 +80,6 @@ export class ClusterSession {
     const [start, kind] = NOTIFICATION.exec(String.fromCodePoint(...channel.subarray(0, 15))) ?? []
     if (start === undefined) return false
     const bucket = bucketOf(kind === 'space' ? channel.subarray(start.length) : payload)
-    return !this.slots.get().ownBuckets.some(({ first, last }) => first <= bucket && bucket <= last)
+    return !this.ownBuckets.some(({ first, last }) => first <= bucket && bucket <= last)
   }
 }

@@ -54,7 +54,7 @@ export interface ExclusiveContext extends Context {
  * masters, but a script does not.
  */
 export const listedBuckets = ({ session, listed }: ExclusiveContext): readonly BucketRange[] | undefined =>
-  listed === undefined ? session.cluster?.slots.get().ownBuckets : undefined
+  listed === undefined ? session.cluster?.ownBuckets : undefined
 
 interface Description {
   /** The command's name, in lower case. */

@@ -122,7 +122,7 @@ const counting = (kind: Publication['kind']): Subcommands[string] => [
 ]
 
 const HELP = [
-  'PUBSUB describes the subscriptions of all connected nodes.',
+  'PUBSUB describes the subscriptions of all connected nodes; on the cluster port, those of this node.',
   'CHANNELS [pattern], SHARDCHANNELS [pattern]: the channels that have subscribers.',
   'NUMSUB [channel ...], SHARDNUMSUB [channel ...]: how many subscribers each has, without those of patterns.',
   'NUMPAT: how many different patterns have subscribers.'
