@@ -15,6 +15,7 @@ import { hasTwoPhaseSteps, TwoPhaseRun } from '../two-phase/index.js'
 import { addressAt, namedOrigin } from '../world/identities.js'
 import { World } from '../world/world.js'
 import type { VirtualNode } from '../world/world.js'
+import { newestMap } from './safety.js'
 import { StepExecutor } from './step-executor.js'
 import { ClientWorkload } from './client-workload.js'
 import { AdminCommandRunner } from './admin-command-runner.js'
@@ -564,7 +565,12 @@ class ScenarioRun {
       this.#endedAsExpected.add(node.name)
       return
     }
-    if (this.#departed.has(node.name) && fatal.includes('has left its cluster')) return
+    if (fatal.includes('has left its cluster')) {
+      // A crash can come after a node has stored its departure, and before it reports that.
+      const isMember = newestMap(this.#world.running())?.members.some(({ peer }) => peer === node.peer) === true
+      if (!isMember && !this.#departed.has(node.name)) this.#world.onDeparted(node)
+      if (this.#departed.has(node.name)) return
+    }
     if (this.#actions.access.excuses(node, fatal)) return
     if (!this.#actions.isExcused(node)) this.#violate('no-crash', `${node.name} stopped by itself: ${fatal}`, node.name)
     if (!this.#actions.lost.has(node.name)) startAgain()
