@@ -7,6 +7,7 @@ import { BRIEF_WORKLOADS } from '../scenario/scenario.js'
 import type { Scenario } from '../scenario/scenario.js'
 import type { StoreRun } from '../store/index.js'
 import { hasTwoPhaseSteps } from '../two-phase/index.js'
+import { SimulatedDriver } from '../world/virtual-node.js'
 import type { VirtualNode, World } from '../world/world.js'
 import { keyIn, findExcessiveAge } from './ages.js'
 import { findGrowthViolation } from './auto-partitions.js'
@@ -133,7 +134,15 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
       .filter((node) => !lost.has(node.name))
       .map((node) => node.name)
     // Wait for applied values to reach the disks before comparing the replicas.
-    await settles(world, () => context.observer.areEqual(compared), CATCH_UP_MS)
+    const areStored = await settles(world, () => context.observer.areEqual(compared), CATCH_UP_MS)
+    // A frequent scrub may always log an entry between the write-backs of two replicas, which have fixed offsets.
+    if (!areStored && (scenario.tuning.scrubIntervalMs ?? 0) > 0) {
+      const writeBack = (): boolean => {
+        for (const { driver } of world.running()) if (driver instanceof SimulatedDriver) driver.writeBack()
+        return context.observer.areEqual(compared)
+      }
+      await settles(world, writeBack, CATCH_UP_MS)
+    }
     context.observer.atEnd(compared, world.events.nowUs)
     const untrue = (): string | undefined => findStatusViolation(context, compared)
     if (!(await settles(world, () => untrue() === undefined, CATCH_UP_MS)))

@@ -71,6 +71,12 @@ export class SimulatedDriver extends NodeDriver {
   get dataReplicas(): Iterable<ReplicaView> {
     return this.parts.replicas.queues.all()
   }
+
+  /** Puts the applied states into a disk batch now. It is written in the next turn. */
+  writeBack(): void {
+    this.parts.replicas.store()
+    this.parts.commit.expedite()
+  }
 }
 
 export type ReplicaView = Pick<NonNullable<ReturnType<NodeDriver['parts']['replicas']['queue']>>, 'replica' | 'machine'>
