@@ -1,16 +1,17 @@
 import { describeKey } from '../../src/core/disk-format/index.js'
-import { DamageError, DiskError } from '../../src/ports/index.js'
+import { DamageError, DiskError, isCleared } from '../../src/ports/index.js'
 import type {
+  ClearedRange,
   Damage,
   DiskDone,
   DiskEntry,
   DiskOperation,
   FreeSpace,
-  ReadView,
   KeyRange,
   RangeEntry,
   RangeRead,
   RangeResult,
+  ReadView,
   ValueHead
 } from '../../src/ports/index.js'
 import type { SegmentLog } from '../../src/disk/log/index.js'
@@ -140,10 +141,16 @@ export class CheckedLog implements OpenDisk {
     })
   }
 
-  clear(range: KeyRange, done: DiskDone): void {
+  clear(range: ClearedRange, done: DiskDone): void {
     this.#log.clear(range, (error) => {
       if (error !== undefined) this.#host.onError(error)
-      else this.#compare('a clear', range, this.#host.model.entries(range), [])
+      else
+        this.#compare(
+          'a clear',
+          range,
+          this.#host.model.entries(range).filter(({ key }) => isCleared(range, key)),
+          []
+        )
       done(error)
     })
   }

@@ -1,13 +1,13 @@
-import { touches } from '../../src/ports/index.js'
-import type { DiskDone, DiskError, DiskOperation, KeyRange } from '../../src/ports/index.js'
+import { isCleared, touches } from '../../src/ports/index.js'
+import type { ClearedRange, DiskDone, DiskError, DiskOperation, KeyRange } from '../../src/ports/index.js'
 
 type Job =
   | { readonly kind: 'write'; readonly operations: readonly DiskOperation[]; readonly done: DiskDone }
-  | { readonly kind: 'clear'; readonly range: KeyRange; readonly done: DiskDone }
+  | { readonly kind: 'clear'; readonly range: ClearedRange; readonly done: DiskDone }
 
 /** A clear (the deletion of a range of keys) that is in progress. */
 interface Clear {
-  readonly range: KeyRange
+  readonly range: ClearedRange
   readonly done: DiskDone
   /**
    * The keys that were in the range when its deletion began. No further keys appear in the range, because writes into
@@ -86,7 +86,13 @@ export class PendingWriteQueue {
     this.#jobs.shift()
     if (head.kind === 'clear') {
       const { range, done } = head
-      this.#clear = { range, done, keys: this.#keysIn(range), deletedCount: 0, wroteLast: true }
+      this.#clear = {
+        range,
+        done,
+        keys: this.#keysIn(range).filter((key) => isCleared(range, key)),
+        deletedCount: 0,
+        wroteLast: true
+      }
       this.#writeChunk(this.#clear, write)
       return true
     }

@@ -8,10 +8,10 @@ export function readRanges(map: ByteMap, faults: ReadFaultInjector, reads: reado
   let totalBytes = 0
   return reads.map((read) => {
     if (totalBytes >= RANGE_READS_BYTES_MAX) return { entries: [], isExhausted: false }
-    const found = faults.entries(map.entries(read, read.countMax, read.reverse))
+    const found = faults.entries(candidatesOf(map, read))
     const entries: DiskEntry[] = []
     let sizeBytes = 0
-    for (const entry of read.reverse ? found.reverse() : found) {
+    for (const entry of found) {
       entries.push(entry)
       sizeBytes += entry.key.length + entry.value.length
       if (sizeBytes > read.bytesMax) break
@@ -19,4 +19,11 @@ export function readRanges(map: ByteMap, faults: ReadFaultInjector, reads: reado
     totalBytes += sizeBytes
     return { entries, isExhausted: entries.length < read.countMax && sizeBytes <= read.bytesMax }
   })
+}
+
+function candidatesOf(map: ByteMap, read: RangeRead): DiskEntry[] {
+  const { keys, countMax, reverse } = read
+  if (keys === undefined) return reverse ? map.entries(read, countMax, true).reverse() : map.entries(read, countMax)
+  const entries = keys.map((key) => ({ key, value: map.get(key) }))
+  return entries.filter((entry): entry is DiskEntry => entry.value !== undefined).slice(0, countMax)
 }

@@ -1,7 +1,7 @@
 import { assert, silentLogger } from '../../src/base/index.js'
 import type { Prng } from '../../src/base/index.js'
 import { DiskError } from '../../src/ports/index.js'
-import type { DiskDone, DiskEntry, KeyRange, RangeEntry, RangeResult } from '../../src/ports/index.js'
+import type { ClearedRange, DiskDone, DiskEntry, KeyRange, RangeEntry, RangeResult } from '../../src/ports/index.js'
 import { isDataKey, isHole } from '../../src/core/disk-format/index.js'
 import { attempt, isReference, SegmentLog, segmentLogOptions } from '../../src/disk/log/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
@@ -245,7 +245,7 @@ export class SegmentDisk extends VirtualDisk {
    * Deletes a key range. First restores the records in it that fault injection has removed. Otherwise the clear would
    * not report them as deleted, and they would remain in `#model`, the expected content of the disk.
    */
-  override clear(range: KeyRange, done: DiskDone): void {
+  override clear(range: ClearedRange, done: DiskDone): void {
     for (const id of this.#alteredIn(range)) {
       const key = Buffer.from(id, 'latin1')
       if (this.get(key) === undefined) this.alter(key, this.#model?.get(key))

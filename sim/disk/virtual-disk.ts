@@ -3,15 +3,16 @@ import type { Prng } from '../../src/base/index.js'
 import { describeKey } from '../../src/core/disk-format/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import type {
+  ClearedRange,
   Disk,
   DiskDone,
   DiskEntry,
   DiskOperation,
   FreeSpace,
-  ReadView,
   KeyRange,
   RangeRead,
-  RangeResult
+  RangeResult,
+  ReadView
 } from '../../src/ports/index.js'
 import { TraceHash } from '../kernel/trace-hash.js'
 import type { CrashLoss } from '../scenario/actions.js'
@@ -107,7 +108,7 @@ export class VirtualDisk implements Disk {
     this.#schedule()
   }
 
-  clear(range: KeyRange, done: DiskDone): void {
+  clear(range: ClearedRange, done: DiskDone): void {
     this.#pending.add({ kind: 'clear', range, done })
     this.#schedule()
   }

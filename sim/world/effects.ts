@@ -2,17 +2,17 @@ import type { Bytes, Multiaddr, PeerId } from '../../src/base/index.js'
 import type {
   AddressSource,
   ChannelName,
+  ClearedRange,
   Disk,
   DiskError,
   DiskOperation,
   FreeSpace,
-  ReadView,
-  KeyRange,
   RangeRead,
   RangeResult,
+  ReadView,
+  SnapshotFrames,
   Transport,
-  ValueHead,
-  SnapshotFrames
+  ValueHead
 } from '../../src/ports/index.js'
 
 /**
@@ -92,7 +92,7 @@ export class ProcessDisk implements Disk {
     this.#disk.write(operations, done)
   }
 
-  clear(range: KeyRange, done: (error: DiskError | undefined) => void): void {
+  clear(range: ClearedRange, done: (error: DiskError | undefined) => void): void {
     if (this.#budget.take()) this.#disk.clear(range, done)
   }
 

@@ -39,10 +39,13 @@ export function valueSizeOf(operation: DiskOperation): number {
   return operation.kind === 'put' ? operation.value.length : 0
 }
 
-/** Whether one of the operations has its key in the range. */
-export function touches(operations: ReadonlyArray<Pick<DiskOperation, 'key'>>, range: KeyRange): boolean {
-  return operations.some(({ key }) => Buffer.compare(key, range.from) >= 0 && Buffer.compare(key, range.to) < 0)
-}
+/** Whether clearing the range deletes this key. */
+export const isCleared = ({ from, to, only }: ClearedRange, key: Uint8Array): boolean =>
+  Buffer.compare(key, from) >= 0 && Buffer.compare(key, to) < 0 && only?.(key) !== false
+
+/** Whether clearing the range deletes the key of one of the operations. */
+export const touches = (operations: ReadonlyArray<Pick<DiskOperation, 'key'>>, range: ClearedRange): boolean =>
+  operations.some(({ key }) => isCleared(range, key))
 
 /** Called when a change is durable, or has failed. */
 export type DiskDone = (error: DiskError | undefined) => void
@@ -50,7 +53,7 @@ export type DiskDone = (error: DiskError | undefined) => void
 /** A call of `Disk.write` or `Disk.clear` that waits in a queue. */
 export type DiskJob =
   | { readonly kind: 'write'; readonly operations: readonly DiskOperation[]; readonly done: DiskDone }
-  | { readonly kind: 'clear'; readonly range: KeyRange; readonly done: DiskDone; readonly isAwaited: () => boolean }
+  | { readonly kind: 'clear'; readonly range: ClearedRange; readonly done: DiskDone; readonly isAwaited: () => boolean }
 
 export interface DiskEntry {
   readonly key: Uint8Array
@@ -86,9 +89,17 @@ export interface KeyRange {
   readonly to: Uint8Array
 }
 
+/** The keys that `Disk.clear` deletes. */
+export interface ClearedRange extends KeyRange {
+  /** If given, the keys of the range for which it returns false stay, and writes of them do not wait. Must be pure. */
+  readonly only?: (key: Uint8Array) => boolean
+}
+
 /** A read of the first entries of a range, or with `reverse` of the last ones, in descending order. */
 export interface RangeRead extends KeyRange {
   readonly reverse: boolean
+  /** If given, the range counts as having only these keys, in this order. Each is looked up on its own. */
+  readonly keys?: readonly Uint8Array[]
   /** The maximum number of entries, at least 1. */
   readonly countMax: number
   /** The read ends after the entry with which its keys and values exceed this many bytes. */
@@ -250,7 +261,7 @@ export interface Disk {
    * @param isAwaited whether something is waiting for the deletion. If not, the store may pause repeatedly, to leave
    * the disk to other requests
    */
-  clear(range: KeyRange, done: (error: DiskError | undefined) => void, isAwaited?: () => boolean): void
+  clear(range: ClearedRange, done: (error: DiskError | undefined) => void, isAwaited?: () => boolean): void
   readView(): ReadView
   /**
    * Reads records from several key ranges, each up to its own limits, all as they are at the moment of the call. Calls

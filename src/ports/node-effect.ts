@@ -1,7 +1,7 @@
 import type { Bytes, Multiaddr, PeerId } from '../base/index.js'
 import { unreachable } from '../base/index.js'
 import { DiskError } from './disk.js'
-import type { Disk, DiskOperation, ReadView, KeyRange, RangeRead } from './disk.js'
+import type { ClearedRange, Disk, DiskOperation, RangeRead, ReadView } from './disk.js'
 import type { Completion, NodeInput } from './node-input.js'
 import type { AddressSource, ChannelName, SnapshotFrames, Transport } from './transport.js'
 
@@ -18,7 +18,7 @@ export type NodeEffect =
    */
   | {
       readonly kind: 'clear-range'
-      readonly range: KeyRange
+      readonly range: ClearedRange
       readonly completion: Completion
       readonly isAwaited: () => boolean
     }

@@ -12,6 +12,7 @@ import { electionMutants } from './election.js'
 import { fitnessMutants } from './fitness.js'
 import { groupMutants } from './groups.js'
 import { growthMutants } from './growth.js'
+import { keyIndexMutants } from './key-index.js'
 import { lastReplicaMutants } from './last-replica.js'
 import { leaseMutants } from './leases.js'
 import { logMutants } from './log.js'
@@ -74,6 +75,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...damageMutants,
   ...twoPhaseRecoveryMutants,
   ...blockMutants,
+  ...keyIndexMutants,
   ...programMutants,
   ...longProgramMutants,
   ...twoPhaseLivenessMutants,

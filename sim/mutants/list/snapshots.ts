@@ -191,8 +191,8 @@ export const snapshotMutants: readonly Mutant[] = [
     about: "A retired replica's log is deleted, but its data is not.",
     breaks: 'a node keeps no data of a partition of which it has no replica',
     file: 'src/node/replicas/retired-replica-cleaner.ts',
-    find: 'stateRanges(partition, buckets, this.#node.doubleBuffer.now)])',
-    replace: 'stateRanges(partition, undefined, this.#node.doubleBuffer.now)])',
+    find: 'clearedRanges(partition, buckets, this.#node.doubleBuffer.now)',
+    replace: 'clearedRanges(partition, undefined, this.#node.doubleBuffer.now)',
     seedsMax: 40,
     scenarioKind: 'moving'
   }

@@ -10,6 +10,7 @@ import {
   decodeReplicaState,
   decodeSides,
   decodeValueRecord,
+  indexRange,
   installingKey,
   parseDataKey,
   parseMetaKey,
@@ -18,6 +19,7 @@ import {
   sidesKey
 } from '../../../src/core/disk-format/index.js'
 import { parseRecordKey } from '../../../src/core/kv/index.js'
+import { parseIndexKey } from '../../../src/node/index.js'
 import type { DiskEntry } from '../../../src/ports/index.js'
 import type { VirtualNode } from '../../world/world.js'
 import { groupBy } from '../group-by.js'
@@ -39,6 +41,8 @@ interface Sample {
   readonly revision: number
   readonly slice: Slice
   readonly records: readonly DiskEntry[]
+  /** The keys that the key index has for the replica's buckets. */
+  readonly indexKeys: ReadonlyArray<ReturnType<typeof parseIndexKey>>
 }
 
 const STATE_PREFIX = replicaStateKey(toPartitionId(0))[0] ?? 0
@@ -59,11 +63,16 @@ export function readReplicas(
         if (place.kind !== 'replica-state' || recordAt(installingKey(place.partition)) !== undefined) return []
         const { appliedIndex: index, revision, slice } = decodeReplicaState(place.partition, value)
         if (slice === undefined || isKnown(place.partition, index)) return []
-        const sides = recordAt(sidesKey())
-        const records = sideRuns(slice.range, sides === undefined ? ALL_FRONT : decodeSides(sides)).flatMap((run) =>
-          disk.contents(dataRange(run, run.isBack))
+        const sidesRecord = recordAt(sidesKey())
+        const sides = sidesRecord === undefined ? ALL_FRONT : decodeSides(sidesRecord)
+        const records = sideRuns(slice.range, sides).flatMap((run) => disk.contents(dataRange(run, run.isBack)))
+        const indexKeys = sideRuns(slice.range, sides).flatMap((run) =>
+          disk
+            .contents(indexRange(run, run.isBack))
+            .map(({ key }) => parseIndexKey(key))
+            .filter(({ bucket }) => bucket >= run.first && bucket <= run.last)
         )
-        return [{ node: name, atUs, partition: place.partition, index, revision, slice, records }]
+        return [{ node: name, atUs, partition: place.partition, index, revision, slice, records, indexKeys }]
       } catch (error) {
         if (error instanceof DecodeError) return [] // a scenario has damaged the disk
         throw error
@@ -106,7 +115,10 @@ export class DiskStateChecker {
   check(model: StoreModel, report: Report, totals: EventCounters): void {
     for (const sample of this.#samples) {
       const position = model.position(sample.partition, sample.index)
-      const violation = position === undefined ? 'no such entry is committed' : difference(sample, position, model)
+      const violation =
+        position === undefined
+          ? 'no such entry is committed'
+          : (difference(sample, position, model) ?? checkKeyIndex(sample))
       const place = `partition ${sample.partition} on ${sample.node}, at applied index ${sample.index}`
       if (violation !== undefined) report('visible-state', sample.atUs, `${place}: ${violation}`)
       if (position === undefined || model.programs.length === 0) continue
@@ -188,4 +200,17 @@ function checkExpiryIndex(records: readonly DiskEntry[]): string | undefined {
   }
   const odd = [...named, ...expiring].find((each) => named.has(each) !== expiring.has(each))
   return odd === undefined ? undefined : `its order by expiry ${named.has(odd) ? 'has' : 'lacks'} ${odd}`
+}
+
+/** Checks that the key index lists exactly the records of database 0, those of cleared generations included. */
+function checkKeyIndex({ records, indexKeys }: Sample): string | undefined {
+  const listed = new Set(indexKeys.map(({ key, generation }) => show([textOf(key), generation])))
+  for (const record of records) {
+    const parsed = parseRecordKey(parseDataKey(record.key).key)
+    if (parsed.kind !== 'value' || parsed.database !== 0) continue
+    const name = show([textOf(parsed.key), parsed.generation])
+    if (!listed.delete(name)) return `its key index lacks ${name}`
+  }
+  const [stale] = listed
+  return stale === undefined ? undefined : `its key index still has ${stale}`
 }

@@ -93,6 +93,10 @@ export const KEY_PREFIX = {
   data: 0x80,
   /** `‖ bucket(2) ‖ key`: like `data`, but in the bucket's back side. */
   backData: 0x81,
+  /** `‖ shard(1) ‖ key ‖ generation`: an empty record of the key index (`src/node/persistence/key-index.ts`). */
+  index: 0x82,
+  /** Like `index`, for a record in its bucket's back side. */
+  backIndex: 0x83,
   /**
    * Key prefix, followed by an 8-byte sequence number. The record holds one chunk of the history of key changes that is
    * kept for watches. Like clients' data, these records are not read when the node starts.
@@ -107,6 +111,11 @@ export const KEY_PREFIX = {
 
 /** Bytes that a data key has in addition to the client's key. */
 export const DATA_KEY_OVERHEAD_BYTES = 3
+/**
+ * How many consecutive buckets share a shard of the key index. A page of keys takes one seek in each shard, and a
+ * partition that has part of a shard skips the keys of the others.
+ */
+export const INDEX_SHARD_BUCKETS = 128
 
 /** The keys from `from` (included) to `to` (excluded), in byte order. */
 export interface KeyRange {
@@ -195,6 +204,17 @@ export function dataKey(bucket: Bucket, key: Uint8Array, isBack = false): Buffer
   stored.set(key, DATA_KEY_OVERHEAD_BYTES)
   return stored
 }
+
+export const indexPrefix = (isBack: boolean): number => (isBack ? KEY_PREFIX.backIndex : KEY_PREFIX.index)
+export const indexShardOf = (bucket: number): number => Math.floor(bucket / INDEX_SHARD_BUCKETS)
+
+export const isIndexKey = (key: Uint8Array): boolean => key[0] === KEY_PREFIX.index || key[0] === KEY_PREFIX.backIndex
+
+/** The key range of the index shards that have these buckets, on one side. */
+export const indexRange = ({ first, last }: BucketRange, isBack = false): KeyRange => ({
+  from: Buffer.of(indexPrefix(isBack), indexShardOf(first)),
+  to: Buffer.of(indexPrefix(isBack), indexShardOf(last) + 1)
+})
 
 /** Whether this is the key of a client's value. All other keys are parsed by `parseMetaKey`. */
 export const isDataKey = (key: Uint8Array): boolean => key[0] === KEY_PREFIX.data || key[0] === KEY_PREFIX.backData

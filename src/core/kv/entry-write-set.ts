@@ -154,7 +154,7 @@ export class EntryWriteSet {
     if (beforeBytes === undefined || this.#isWritten(text)) return false
     if (this.blocks.length > 0) return false
     this.#counts.count(bucket, database, generation, 0, after.value.length - beforeBytes)
-    this.#write(bucket, record, text, undefined, after)
+    this.#write(bucket, record, text, undefined, after, true)
     return true
   }
 
@@ -261,9 +261,10 @@ export class EntryWriteSet {
     record: Uint8Array,
     text: string,
     before: StoredValue | undefined,
-    after: StoredValue | undefined
+    after: StoredValue | undefined,
+    isOverwrite = before !== undefined && after !== undefined
   ): void {
-    this.writes.push({ bucket, key: record, text, value: after })
+    this.writes.push({ bucket, key: record, text, value: after, isOverwrite })
     if (before?.expiresAtMs === undefined && after?.expiresAtMs === undefined) return
     const counts = this.#counts
     if (after?.expiresAtMs !== undefined) counts.countExpiry(bucket, record, after.expiresAtMs, 1, after.value.length)

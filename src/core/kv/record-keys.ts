@@ -117,6 +117,19 @@ export const commitRecordKey = (participant: Bucket, chunk: number): Buffer =>
 /** Whether the record holds a client's key and value. Only such records are counted as keys. */
 export const isValueRecord = (record: Uint8Array): boolean => record[0] !== ESCAPE || record[1]! <= KIND.database
 
+/** Whether the record key that begins at `at` is that of a client's key in database 0, which the key index lists. */
+export const isIndexedRecord = (bytes: Uint8Array, at = 0): boolean =>
+  bytes[at] !== ESCAPE ||
+  bytes[at + 1] === KIND.escaped ||
+  (bytes[at + 1] === KIND.database && bytes[at + 2] === 0 && bytes[at + 3] === 0)
+
+/** The client's key in the key of a record for which `isValueRecord` holds. */
+export function clientKeyOf(record: Uint8Array): Uint8Array {
+  if (record[0] !== ESCAPE) return record
+  if (record[1] === KIND.escaped) return Buffer.concat([Uint8Array.of(ESCAPE), record.subarray(2)])
+  return record.subarray(DATABASE_HEAD_BYTES)
+}
+
 /** Whether the record belongs to the expiry index. Such records are only ever read in ranges. */
 export const isExpiryRecord = (record: Uint8Array): boolean => record[0] === ESCAPE && record[1] === KIND.expiry
 
@@ -125,15 +138,9 @@ export const isExpiryRecord = (record: Uint8Array): boolean => record[0] === ESC
  * @throws {DecodeError} if this version writes no such key
  */
 export function parseRecordKey(record: Uint8Array): ParsedRecordKey {
-  if (record[0] !== ESCAPE) return { kind: 'value', database: 0, generation: 0, key: record }
   const kind = record[1]
-  if (kind === KIND.escaped)
-    return {
-      kind: 'value',
-      database: 0,
-      generation: 0,
-      key: Buffer.concat([Uint8Array.of(ESCAPE), record.subarray(2)])
-    }
+  if (record[0] !== ESCAPE || kind === KIND.escaped)
+    return { kind: 'value', database: 0, generation: 0, key: clientKeyOf(record) }
   if (kind === KIND.database && record.length > DATABASE_HEAD_BYTES) {
     return {
       kind: 'value',

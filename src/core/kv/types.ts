@@ -38,6 +38,8 @@ export interface KvWrite {
   readonly key: Uint8Array
   readonly text: string
   readonly value: StoredValue | undefined
+  /** True only if the record exists both before and after this write, so that the key index needs no change. */
+  readonly isOverwrite?: boolean
 }
 
 /**

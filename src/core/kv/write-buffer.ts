@@ -167,6 +167,7 @@ export class WriteBuffer {
     }
     this.#sizeBytes -= before.sizeBytes
     before.value = value
+    before.isOverwrite &&= given.isOverwrite === true
     this.#sizeBytes += before.sizeBytes
     return undefined
   }

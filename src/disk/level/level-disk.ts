@@ -1,15 +1,16 @@
 import { DiskError } from '../../ports/index.js'
 import type {
+  ClearedRange,
   Disk,
   DiskDone,
   DiskEntry,
   DiskOperation,
-  FreeSpace,
-  ReadView,
   DiskUse,
+  FreeSpace,
   KeyRange,
   RangeRead,
-  RangeResult
+  RangeResult,
+  ReadView
 } from '../../ports/index.js'
 import { removePid } from './claim.js'
 import { toDiskError } from './disk-errors.js'
@@ -87,7 +88,7 @@ export class LevelDisk implements Disk {
    * deletion; a later write outside the range may be completed before the deletion. After a crash or `close`, any part
    * of the range may have been deleted.
    */
-  clear(range: KeyRange, done: DiskDone, isAwaited?: () => boolean): void {
+  clear(range: ClearedRange, done: DiskDone, isAwaited?: () => boolean): void {
     this.#clearing.add(range)
     this.#queue.clear(
       range,

@@ -13,6 +13,8 @@ import type { Database } from './level-entries.js'
  * overshoots the byte limit further.
  */
 const LANE_COUNT = 8
+/** How many of a read's `keys` are looked up at a time. Their values take at most 1 MiB beyond its byte limit. */
+const LOOKUP_COUNT_MAX = 256
 
 /**
  * A range read of at most this many entries counts as short. Creating an iterator costs several times as much as such a
@@ -40,6 +42,7 @@ const placeOf = ({ from }: RangeRead): string => keyText(from.subarray(0, PLACE_
 
 const isShort = (read: RangeRead): boolean =>
   read.countMax <= SHORT_COUNT_MAX &&
+  read.keys === undefined &&
   (slowUntilMs.size === 0 || (slowUntilMs.get(placeOf(read)) ?? 0) < performance.now())
 
 let passEnd: Promise<void> | undefined
@@ -113,6 +116,7 @@ export async function readRanges(
 async function readRange(database: Database, read: RangeRead, snapshot: Snapshot): Promise<SizedResult> {
   const { from, to, reverse, countMax, bytesMax } = read
   assertOpen(snapshot)
+  if (read.keys !== undefined) return await lookUp(database, read.keys, read, snapshot)
   const iterator = database.iterator({
     gte: from,
     lt: to,
@@ -151,6 +155,27 @@ async function readRange(database: Database, read: RangeRead, snapshot: Snapshot
     await iterator.close()
     reportClosedIterator(entries.length, sizeBytes)
   }
+}
+
+async function lookUp(
+  database: Database,
+  keys: readonly Uint8Array[],
+  { countMax, bytesMax }: RangeRead,
+  snapshot: Snapshot
+): Promise<SizedResult> {
+  const entries: DiskEntry[] = []
+  let sizeBytes = 0
+  for (let from = 0; from < keys.length; from += LOOKUP_COUNT_MAX) {
+    const values = await database.getMany(keys.slice(from, from + LOOKUP_COUNT_MAX), { fillCache: false, snapshot })
+    for (const [at, value] of values.entries()) {
+      if (value === undefined) continue
+      const key = keys[from + at]!
+      sizeBytes += key.length + value.length
+      if (entries.push({ key, value }) === countMax || sizeBytes > bytesMax)
+        return { entries, isExhausted: false, sizeBytes }
+    }
+  }
+  return { entries, isExhausted: true, sizeBytes }
 }
 
 /** Throws if the snapshot is closed. `iterator` does not check that. */

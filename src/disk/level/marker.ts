@@ -10,7 +10,7 @@ const MARKER_TEXT = `{
 `
 
 /** The format version of the data directory. A release that increments it must still open the earlier formats. */
-const FORMAT = 1
+const FORMAT = 2
 const FORMAT_TEXT = `{ "format": ${FORMAT} }\n`
 
 const formatFile = (directory: string): string => join(directory, 'format.json')

@@ -3,6 +3,7 @@ import { silentLogger } from '../../base/index.js'
 import type { Logger } from '../../base/index.js'
 import { DiskError } from '../../ports/index.js'
 import type {
+  ClearedRange,
   DiskDone,
   DiskEntry,
   DiskMeasurement,
@@ -92,7 +93,7 @@ export class NodeDisk extends SegmentLog {
     })
   }
 
-  override clear(range: KeyRange, done: DiskDone, isAwaited?: () => boolean): void {
+  override clear(range: ClearedRange, done: DiskDone, isAwaited?: () => boolean): void {
     const cleared: DiskDone = (error) => {
       this.#acknowledged.recordClear(this.progress)
       done(error)

@@ -1,6 +1,6 @@
 import { assert } from '../../base/index.js'
-import { touches } from '../../ports/index.js'
-import type { DiskDone, DiskError, DiskJob, DiskOperation, KeyRange } from '../../ports/index.js'
+import { isCleared, touches } from '../../ports/index.js'
+import type { ClearedRange, DiskDone, DiskError, DiskJob, DiskOperation, KeyRange } from '../../ports/index.js'
 import { toDiskError } from './disk-errors.js'
 
 /**
@@ -93,7 +93,7 @@ export class WriteQueue {
    * @param isAwaited whether the caller waits for the end of the clear. If so, the clear does not pause, and runs ahead
    * of clears that nobody waits for.
    */
-  clear(range: KeyRange, done: DiskDone, isAwaited = (): boolean => false): void {
+  clear(range: ClearedRange, done: DiskDone, isAwaited = (): boolean => false): void {
     this.#add({ kind: 'clear', range, done, isAwaited })
   }
 
@@ -190,7 +190,8 @@ export class WriteQueue {
   /** Deletes the next chunk of a range. @returns true if nothing was left */
   async #clearChunk(clear: RunningClear): Promise<boolean> {
     const keys = await this.#target.nextKeys(clear.job.range, clear.after)
-    if (keys.length > 0) await this.#target.write(keys.map((key) => ({ kind: 'delete', key })))
+    const deleted = keys.filter((key) => isCleared(clear.job.range, key))
+    if (deleted.length > 0) await this.#target.write(deleted.map((key) => ({ kind: 'delete', key })))
     clear.after = keys.at(-1)
     return keys.length === 0
   }

@@ -182,7 +182,7 @@ export class FrozenMemtable {
   }
 
   get(key: Uint8Array): DiskOperation | undefined {
-    return this.#changes.get(keyText(key))
+    return this.#changes.size === 0 ? undefined : this.#changes.get(keyText(key))
   }
 
   /** The memtable's changes to the keys in a range, in ascending key order. */

@@ -1,5 +1,6 @@
+import { compareKeys } from '../../base/index.js'
 import { DiskError, RANGE_READS_BYTES_MAX } from '../../ports/index.js'
-import type { KeyRange, RangeEntry, RangeRead, RangeResult } from '../../ports/index.js'
+import type { DiskEntry, KeyRange, RangeEntry, RangeRead, RangeResult } from '../../ports/index.js'
 import { attempt } from './errors.js'
 import type { FrozenMemtable } from './memtable.js'
 import { headOf, loadedSizeOf } from './reference.js'
@@ -30,7 +31,8 @@ class MergedRangeRead {
   state: 'new' | 'begun' | 'limited' | 'exhausted' = 'new'
   readonly #read: RangeRead
   readonly #memtable: FrozenMemtable
-  #rest: KeyRange
+  /** What the database has yet to read. */
+  #rest: Pick<RangeRead, 'from' | 'to' | 'keys'>
 
   constructor(read: RangeRead, memtable: FrozenMemtable) {
     this.#read = this.#rest = read
@@ -41,6 +43,7 @@ class MergedRangeRead {
     const { reverse, countMax, bytesMax } = this.#read
     const { from, to } = this.#rest
     if (this.state === 'new') return this.#read
+    if (this.#rest.keys !== undefined) return { ...this.#read, ...this.#rest }
     return {
       from,
       to,
@@ -56,15 +59,11 @@ class MergedRangeRead {
    * @throws {DiskError}
    */
   take({ entries, isExhausted }: RangeResult): void {
-    const { reverse, countMax, bytesMax } = this.#read
-    const last = entries.at(-1)
-    let covered = this.#rest
-    if (!isExhausted) {
-      if (last === undefined) return // the database has left this read out
-      ;[covered, this.#rest] = divideAfter(covered, last.key, reverse)
-    }
+    const { countMax, bytesMax } = this.#read
+    if (!isExhausted && entries.length === 0) return // the database has left this read out
     this.state = isExhausted ? 'exhausted' : 'begun'
-    for (const stored of this.#memtable.mergeWith(entries, covered, reverse)) {
+    const { keys } = this.#rest
+    for (const stored of keys ? this.#mergeKeys(keys, entries, isExhausted) : this.#mergeRange(entries, isExhausted)) {
       const head = this.#read.headsSuffice === true ? headOf(stored) : undefined
       const entry: RangeEntry =
         head === undefined ? stored : { key: stored.key, value: head.head, isHead: true, restBytes: head.restBytes }
@@ -73,6 +72,27 @@ class MergedRangeRead {
       this.state = 'limited'
       return
     }
+  }
+
+  #mergeRange(entries: readonly DiskEntry[], isExhausted: boolean): DiskEntry[] {
+    const { reverse } = this.#read
+    let covered: KeyRange = this.#rest
+    if (!isExhausted) [covered, this.#rest] = divideAfter(covered, entries.at(-1)!.key, reverse)
+    return this.#memtable.mergeWith(entries, covered, reverse)
+  }
+
+  #mergeKeys(keys: readonly Uint8Array[], entries: readonly DiskEntry[], isExhausted: boolean): DiskEntry[] {
+    const merged: DiskEntry[] = []
+    let keyAt = 0
+    for (let at = 0; keyAt < keys.length && (isExhausted || at < entries.length); keyAt++) {
+      const key = keys[keyAt]!
+      const stored = at < entries.length && compareKeys(entries[at]!.key, key) === 0 ? entries[at++] : undefined
+      const change = this.#memtable.get(key)
+      const entry = change === undefined ? stored : change.kind === 'put' ? { key, value: change.value } : undefined
+      if (entry !== undefined) merged.push(entry)
+    }
+    this.#rest = { ...this.#rest, keys: keys.slice(keyAt) }
+    return merged
   }
 }
 

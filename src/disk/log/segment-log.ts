@@ -1,16 +1,17 @@
 import type { Logger } from '../../base/index.js'
 import { DiskError } from '../../ports/index.js'
 import type {
+  ClearedRange,
   Damage,
   Disk,
   DiskDone,
   DiskEntry,
   DiskOperation,
   FreeSpace,
-  ReadView,
   KeyRange,
   RangeEntry,
   RangeRead,
+  ReadView,
   SegmentFiles,
   ValueHead
 } from '../../ports/index.js'
@@ -104,7 +105,7 @@ export class SegmentLog implements Disk {
     this.#writer.add({ kind: 'write', operations, done })
   }
 
-  clear(range: KeyRange, done: DiskDone, isAwaited = (): boolean => false): void {
+  clear(range: ClearedRange, done: DiskDone, isAwaited = (): boolean => false): void {
     this.#writer.add({ kind: 'clear', range, done, isAwaited })
   }
 

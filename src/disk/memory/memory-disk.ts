@@ -2,10 +2,11 @@ import { setImmediate as nextIteration } from 'node:timers/promises'
 import sortedBtree from 'sorted-btree'
 import { DiskError, RANGE_READS_BYTES_MAX } from '../../ports/index.js'
 import type {
+  ClearedRange,
   Disk,
   DiskDone,
-  DiskMeasurement,
   DiskEntry,
+  DiskMeasurement,
   DiskOperation,
   FreeSpace,
   KeyRange,
@@ -80,7 +81,7 @@ export class MemoryDisk implements Disk {
     this.#queue.write(operations, this.#meter.measure(operations, done))
   }
 
-  clear(range: KeyRange, done: DiskDone, isAwaited?: () => boolean): void {
+  clear(range: ClearedRange, done: DiskDone, isAwaited?: () => boolean): void {
     this.#queue.clear(range, done, isAwaited)
   }
 
@@ -182,12 +183,14 @@ function readRanges(tree: Tree, reads: readonly RangeRead[]): RangeResult[] {
   })
 }
 
-function readRange(tree: Tree, { reverse, countMax, bytesMax, ...range }: RangeRead): RangeResult {
+function readRange(tree: Tree, { reverse, keys, countMax, bytesMax, ...range }: RangeRead): RangeResult {
   const [from, to] = [textOf(range.from), textOf(range.to)]
   const entries: DiskEntry[] = []
   let sizeBytes = 0
-  for (const [key, value] of reverse ? tree.entriesReversed(to, undefined, true) : tree.entries(from)) {
+  const listed = keys?.map(textOf).map((key) => [key, tree.get(key)] as const)
+  for (const [key, value] of listed ?? (reverse ? tree.entriesReversed(to, undefined, true) : tree.entries(from))) {
     if (key < from || key >= to) break
+    if (value === undefined) continue
     entries.push({ key: bytesOf(key), value: bytesOf(value) })
     sizeBytes += key.length + value.length
     if (entries.length === countMax || sizeBytes > bytesMax) return { entries, isExhausted: false }

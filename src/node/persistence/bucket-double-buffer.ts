@@ -7,14 +7,16 @@ import {
   draftKey,
   encodeDraft,
   encodeSides,
+  isDataKey,
   parseDataKey,
   sideRuns,
   sidesKey
 } from '../../core/disk-format/index.js'
 import type { Sides } from '../../core/disk-format/index.js'
-import type { DiskUse, Effects, KeyRange } from '../../ports/index.js'
+import type { ClearedRange, DiskUse, Effects } from '../../ports/index.js'
 import type { BootState } from './boot.js'
 import type { GroupCommit } from './group-commit.js'
+import { indexRanges } from './key-index.js'
 import { dataRanges } from './state-ranges.js'
 
 /** The parts of the node that `BucketDoubleBuffer` works with. */
@@ -151,14 +153,10 @@ export class BucketDoubleBuffer {
    * The disk key ranges of the inactive side of the partition's buckets, where an incoming snapshot is staged. Empty if
    * the partition has no draft.
    */
-  #others(partition: PartitionId): readonly KeyRange[] {
+  #others(partition: PartitionId): readonly ClearedRange[] {
     const range = this.#drafts.get(partition)
-    return range === undefined
-      ? []
-      : dataRanges(
-          range,
-          this.#now.map((isBack) => !isBack)
-        )
+    const sides = this.#now.map((isBack) => !isBack)
+    return range === undefined ? [] : [...dataRanges(range, sides), ...indexRanges(range, sides)]
   }
 
   /**
@@ -179,6 +177,7 @@ export class BucketDoubleBuffer {
   get drafts(): readonly DiskUse[] {
     return [...this.#drafts.keys()]
       .flatMap((partition) => this.#others(partition))
+      .filter(({ from }) => isDataKey(from))
       .map((range) => ({ ...range, neededBytes: Infinity }))
   }
 }

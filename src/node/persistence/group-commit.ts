@@ -157,7 +157,8 @@ export class GroupCommit {
     this.add(parts.length === 1 ? { kind: 'put', key, value: parts[0]! } : new MultipartPut(key, parts))
   }
 
-  add(operation: DiskOperation): void {
+  add(operation: DiskOperation | undefined): void {
+    if (operation === undefined) return
     this.#gathering.operations.push(operation)
     this.#gathering.bytes += valueSizeOf(operation)
   }

@@ -294,7 +294,7 @@ function mergeUnflushed(
       const key = entry.key.subarray(DATA_KEY_OVERHEAD_BYTES)
       const order = write === undefined ? -1 : direction * Buffer.compare(key, write.key)
       if (order <= 0) entryAt++
-      if (order < 0) next = recordOf(key, entry, read)
+      if (order < 0) next = recordOf(key, entry, read.givesDamage === true)
     }
     if (next === undefined) return { records, rest: undefined, last }
     if (next === write) writeAt++
@@ -314,10 +314,10 @@ const NO_HEAD: StoredValue = storedValue(new Uint8Array(0), 0 as Revision, undef
 
 /**
  * Decodes one entry of a range read into a record.
- * @throws {DecodeError} if the entry is damaged. If the read has `givesDamage` set, the damage is reported in the
+ * @throws {DecodeError} if the entry is damaged. With `givesDamage`, the damage is reported in the
  * record instead
  */
-function recordOf(key: Uint8Array, entry: RangeEntry, { givesDamage }: BucketRead): BucketRecord {
+export function recordOf(key: Uint8Array, entry: RangeEntry, givesDamage: boolean): BucketRecord {
   const { damage } = entry
   try {
     if (damage === undefined && entry.isHead === true)
@@ -325,7 +325,7 @@ function recordOf(key: Uint8Array, entry: RangeEntry, { givesDamage }: BucketRea
     if (damage === undefined) return { key, stored: decodeValueRecord(entry.key, entry.value) }
     return { key, stored: damage.head === undefined ? NO_HEAD : decodeValueHeader(entry.key, damage.head.head), damage }
   } catch (error) {
-    if (givesDamage !== true || !(error instanceof DecodeError)) throw error
+    if (!givesDamage || !(error instanceof DecodeError)) throw error
     const hole = holeHeadOf(entry)
     const found = { key: entry.key, reason: error.message, bytes: entry.value }
     return hole === undefined

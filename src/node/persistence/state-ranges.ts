@@ -2,7 +2,8 @@ import { SYSTEM_PARTITION } from '../../base/index.js'
 import type { BucketRange, PartitionId } from '../../base/index.js'
 import { dataRange, sessionRange, sideRuns, systemMapRange } from '../../core/disk-format/index.js'
 import type { Sides } from '../../core/disk-format/index.js'
-import type { KeyRange } from '../../ports/index.js'
+import type { ClearedRange, KeyRange } from '../../ports/index.js'
+import { indexRanges } from './key-index.js'
 
 /**
  * Returns the ranges of storage keys that contain a partition's state.
@@ -17,6 +18,16 @@ export function stateRanges(
   if (partition === SYSTEM_PARTITION) return [systemMapRange()]
   return [...(buckets === undefined ? [] : dataRanges(buckets, sides)), sessionRange(partition)]
 }
+
+/** What has to be cleared to delete a partition's state: `stateRanges`, and its part of the key index. */
+export const clearedRanges = (
+  partition: PartitionId,
+  buckets: BucketRange | undefined,
+  sides: Sides
+): readonly ClearedRange[] => [
+  ...stateRanges(partition, buckets, sides),
+  ...(buckets === undefined ? [] : indexRanges(buckets, sides))
+]
 
 /** The ranges of storage keys that contain the data of these buckets. */
 export const dataRanges = (buckets: BucketRange, sides: Sides): readonly KeyRange[] =>

@@ -2,8 +2,10 @@ import { assert, emptySlice, SYSTEM_PARTITION, toLogIndex, toMemberId } from '..
 import type { Bucket, BucketRange, LogIndex, MemberId, PartitionId, Prng, Term } from '../../base/index.js'
 import { isMergedAway, partitionAt, partitionById } from '../../core/cluster-map/index.js'
 import {
+  ALL_BUCKETS,
   encodeInstalling,
   encodeLogStart,
+  indexRange,
   installingKey,
   logRange,
   logStartKey,
@@ -586,9 +588,16 @@ export class ReplicaSet implements ReplicaOwner, ReplicaRegistry {
     const uses: DiskUse[] = recordRanges().map((range) => ({ ...range, neededBytes: Infinity }))
     for (const { partition, records } of this.#replicas)
       uses.push({ ...logRange(partition), neededBytes: records.bytes })
-    for (const { machine } of this.queues.all())
-      uses.push(...this.#node.doubleBuffer.usesOf(machine.slice, machine.storedBytes))
-    return [...uses, ...this.#node.doubleBuffer.drafts]
+    const { doubleBuffer } = this.#node
+    const { drafts } = doubleBuffer
+    // The size of the keys alone is not counted, so that of the data serves as an upper bound for the key index.
+    let indexBytes = drafts.length === 0 ? 0 : Infinity
+    for (const { machine } of this.queues.all()) {
+      uses.push(...doubleBuffer.usesOf(machine.slice, machine.storedBytes))
+      indexBytes += machine.storedBytes
+    }
+    const index = { from: indexRange(ALL_BUCKETS).from, to: indexRange(ALL_BUCKETS, true).to, neededBytes: indexBytes }
+    return [...uses, ...drafts, index]
   }
 
   /**

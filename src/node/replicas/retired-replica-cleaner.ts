@@ -6,7 +6,7 @@ import type { NodeContext } from '../context/node-context.js'
 import type { PartitionBoot } from '../persistence/boot.js'
 import { emptyPartition } from '../persistence/boot.js'
 import type { BucketOwnerTable } from './bucket-owner-table.js'
-import { stateRanges } from '../persistence/state-ranges.js'
+import { clearedRanges } from '../persistence/state-ranges.js'
 
 /**
  * Replicas that were removed from this node. Their data is deleted in the background, and no other replica gets their
@@ -107,7 +107,10 @@ export class RetiredReplicaCleaner {
     if (buckets !== undefined) this.#buckets.claim(partition, buckets)
     // The log's key range is cleared too: the log was already deleted record by record, but that misses any damaged
     // records.
-    this.clearRanges(partition, [logRange(partition), ...stateRanges(partition, buckets, this.#node.doubleBuffer.now)])
+    this.clearRanges(partition, [
+      logRange(partition),
+      ...clearedRanges(partition, buckets, this.#node.doubleBuffer.now)
+    ])
   }
 
   /**

@@ -1,11 +1,16 @@
 import { toBucket, writeBucketLock, writePendingCommit, Writer } from '../../base/index.js'
 import type { Bucket, BucketRange, Hasher } from '../../base/index.js'
-import { isValueRecord } from '../../core/kv/index.js'
+import { indexRange } from '../../core/disk-format/index.js'
+import type { DataKey } from '../../core/disk-format/index.js'
+import { isIndexedRecord, isValueRecord } from '../../core/kv/index.js'
+import { isReadError, RANGE_READS_BYTES_MAX } from '../../ports/index.js'
 import type { KeyRange } from '../../ports/index.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { FetchResult } from '../context/record-repairs.js'
+import { indexKeyOf } from '../persistence/key-index.js'
 import type { BucketRead, BucketRecord, BucketResult, FrozenState } from '../persistence/range-reader.js'
 import type { KvMachine } from '../replicas/state-machine/kv-machine.js'
+import { peekStored } from '../replicas/state-machine/stored-values.js'
 import type { RequestQueue } from '../replicas/proposals/request-queue.js'
 import { finishHash, hashRecords } from './bucket-hash.js'
 import { COST, SMALL_BUCKET_COST, STEP_COST } from './throttle.js'
@@ -157,16 +162,49 @@ export class BucketScan implements SteppedScan {
         if (outcome.kind === 'failed') this.#onReadFailed(reads.length, outcome.reason)
         const results = outcome.kind === 'read' ? outcome.results : []
         for (const { records } of results) cost += sizeOf(records) + records.length * COST.record
+        const indexed: DataKey[] = []
         for (const result of results) {
           const reading = this.readings[this.#at]!
           for (const record of result.records) if (this.#repairIfDamaged(reading, record, finishOne)) awaitedCount++
           this.#take(reading, result)
+          for (const { key } of result.records) if (isIndexedRecord(key)) indexed.push({ bucket: reading.bucket, key })
           if (result.rest !== undefined) break
         }
-        finishOne()
+        if (indexed.length === 0) finishOne()
+        else this.#checkIndex(indexed, finishOne)
       },
       this.#frozen
     )
+  }
+
+  /** Looks these records up in the key index, and adds those that it lacks. */
+  #checkIndex(records: readonly DataKey[], done: () => void): void {
+    const { ranges, doubleBuffer } = this.#node
+    const keys = records.map(({ bucket, key }) => indexKeyOf(doubleBuffer.dataKey(bucket, key))!)
+    const range = { from: indexRange(this.range).from, to: indexRange(this.range, true).to }
+    ranges.readRaw(
+      () => [{ ...range, keys, reverse: false, countMax: keys.length, bytesMax: RANGE_READS_BYTES_MAX }],
+      (outcome) => {
+        const entries = outcome.kind === 'read' ? outcome.results[0]!.entries : undefined
+        if (entries !== undefined && entries.length < keys.length && this.isOpen && this.isCurrent)
+          for (const [at, record] of records.entries()) this.#repairIndex(record, keys[at]!)
+        done()
+      }
+    )
+  }
+
+  /** Adds a record to the key index if that lacks it, unless the record has been written or deleted meanwhile. */
+  #repairIndex({ bucket, key }: DataKey, indexKey: Uint8Array): void {
+    const { disk, writeBuffer, commit } = this.#node
+    try {
+      if (disk.get(indexKey) !== undefined || writeBuffer.isWritten(bucket, key)) return
+      if (peekStored(this.#node, bucket, key) === undefined) return
+    } catch (error) {
+      if (isReadError(error)) return // the scan reports a damaged record, and the next round checks it again
+      throw error
+    }
+    commit.put(indexKey, new Uint8Array(0))
+    this.#owner.onDamage(bucket, key, 'the key index lacked the key', 'repaired')
   }
 
   /**

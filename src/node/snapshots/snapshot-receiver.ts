@@ -19,7 +19,8 @@ import type { InstallCompletion } from '../../ports/index.js'
 import type { RecordName } from '../context/record-repairs.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Replica } from '../replicas/replica/replica.js'
-import { stateRanges } from '../persistence/state-ranges.js'
+import { indexOperation } from '../persistence/key-index.js'
+import { clearedRanges } from '../persistence/state-ranges.js'
 
 /**
  * A snapshot is normally written beside the replica's old state. If the disk fills up during such an attempt, the next
@@ -411,7 +412,7 @@ export class SnapshotReceiver {
     const range =
       replica === undefined
         ? undefined
-        : stateRanges(replica.partition, replica.machine.slice?.range, this.#node.doubleBuffer.now)[at]
+        : clearedRanges(replica.partition, replica.machine.slice?.range, this.#node.doubleBuffer.now)[at]
     if (range === undefined) {
       install.phase = 'records'
       this.#next(install)
@@ -437,7 +438,9 @@ export class SnapshotReceiver {
       // once the state is complete.
       if (isDataKey(key)) {
         const record = isHole(value) ? this.#fillHole(install, key, value) : value
-        commit.putParts(doubleBuffer.keyOf(key, install.draft !== undefined), splitValueRecord(key, record))
+        const storageKey = doubleBuffer.keyOf(key, install.draft !== undefined)
+        commit.putParts(storageKey, splitValueRecord(key, record))
+        commit.add(indexOperation(storageKey, true))
       } else if (install.replica?.partition === SYSTEM_PARTITION) commit.put(key, value)
       bytes += key.length + value.length
     }

@@ -28,7 +28,6 @@ import { AccessControl } from './middleware/access-control.js'
 import { type Middleware, MiddlewareChain } from './middleware/hooks.js'
 import { RequestCounter } from './middleware/request-counter.js'
 import { CorsGuard } from './middleware/cors-guard.js'
-import { ScanPageWriter } from './store/key-list.js'
 import { applyForwardedUpdate } from './store/watches-route.js'
 
 /**
@@ -90,7 +89,6 @@ export class HttpServer {
       bodies: gate.limits.newBudget(RESOURCES.bodyBytes, options.bodiesBytesMax),
       bodyQueue: options.queuedBodiesBytesMax === undefined ? undefined : new BodyQueue(options.queuedBodiesBytesMax),
       responses: gate.limits.newBudget(RESOURCES.responseBytes, options.responsesBytesMax),
-      pages: new ScanPageWriter(options.responsesBytesMax / 4),
       connections: new ConnectionRegistry(gate.limits),
       longLived: new LongLivedRequestTracker(options.connectionsMax, gate),
       watchStreams: new Map(),

@@ -7,7 +7,6 @@ import type { HttpOptions } from './options.js'
 import type { OverviewFeed } from './routes/overview-feed.js'
 import type { MiddlewareChain } from './middleware/hooks.js'
 import type { RequestCounter } from './middleware/request-counter.js'
-import type { ScanPageWriter } from './store/key-list.js'
 import type { WatchUpdate } from './store/watch-update.js'
 
 /** What all requests of one server share. */
@@ -26,7 +25,6 @@ export interface HttpShared {
   readonly bodyQueue: BodyQueue | undefined
   /** Limits the total bytes of large responses that are held at once. */
   readonly responses: ResourceBudget
-  readonly pages: ScanPageWriter
   readonly connections: ConnectionRegistry
   readonly longLived: LongLivedRequestTracker
   /** The open responses of `GET /v1/watches`, by their id. */

@@ -1,13 +1,14 @@
 import { Prng } from '../../../src/base/index.js'
 import { DiskError, MultipartPut, RANGE_READS_BYTES_MAX } from '../../../src/ports/index.js'
 import type {
+  ClearedRange,
   Disk,
   DiskEntry,
   DiskOperation,
-  ReadView,
   KeyRange,
   RangeRead,
-  RangeResult
+  RangeResult,
+  ReadView
 } from '../../../src/ports/index.js'
 import { expect, skipped, suite } from '../../harness.js'
 import { nextTurn } from '../../waiting.js'
@@ -45,7 +46,7 @@ export const outcome = (disk: Disk, operations: readonly DiskOperation[]): Promi
     disk.write(operations, resolve)
   })
 
-export async function clear(disk: Disk, cleared: KeyRange): Promise<void> {
+export async function clear(disk: Disk, cleared: ClearedRange): Promise<void> {
   const error = await new Promise<DiskError | undefined>((resolve) => {
     disk.clear(cleared, resolve)
   })
@@ -312,6 +313,32 @@ export function conformsToDisk(name: string, open: () => Promise<DiskUnderTest>)
       set(await under.reopen())
       expect.is((await under.scan(range('b', 'c'))).length, 0)
       expect.is((await under.scan(ALL)).length, 6000)
+    })
+
+    test('a clear keeps the keys that its filter rejects, however many come in a row', async () => {
+      const keys = Array.from({ length: 3000 }, (_, index) => numbered('k', index))
+      const kept = keys.slice(9, 2901)
+      await write(disk, ...keys.map((key) => put(key, '')))
+      await clear(disk, { ...range('k', 'l'), only: (key) => !kept.includes(text(key)) })
+      expect.equal(
+        (await under.scan(ALL)).map(({ key }) => text(key)),
+        kept
+      )
+    })
+
+    test('a read of listed keys returns those that exist, in the given order and up to its limits', async () => {
+      await write(disk, put('a', '1'), put('b', '2'), put('c', '3'), put('d', '4'), put('e', '5'))
+      await write(disk, { kind: 'delete', key: Buffer.from('c') })
+      const keys = [...'ecxab'].map((key) => Buffer.from(key))
+      const read = { ...range('a', 'z'), keys, reverse: false, countMax: 10, bytesMax: 100 }
+      const results = await readRanges(
+        disk,
+        read,
+        { ...read, countMax: 2 },
+        { ...read, bytesMax: 1 },
+        { ...read, keys: [] }
+      )
+      expect.equal(keysOf(results), ['eab', 'ea…', 'e…', ''])
     })
 
     test('a clear of an empty range is acknowledged too', async () => {

@@ -166,7 +166,13 @@ suite('PageMerge', ({ test }) => {
 })
 
 suite('ListingCache', ({ test }) => {
-  const subject: CacheScope = { bucket: toBucket(1), database: 0, generation: 0, reverse: false, values: 'all' }
+  const subject: CacheScope = {
+    buckets: { first: toBucket(1), last: toBucket(1) },
+    database: 0,
+    generations: [0],
+    reverse: false,
+    values: 'all'
+  }
   const all = { countMax: Infinity, bytesMax: Infinity }
   const write = (writeBuffer: WriteBuffer, key: Buffer, revision: number | undefined, bucket = 1): void => {
     writeBuffer.put({
@@ -212,7 +218,7 @@ suite('ListingCache', ({ test }) => {
       change(round % 10 < 2 ? 300 : 20)
       expect.is(cache.find(cachedRange.subject, span, 'last'), undefined)
       cache.fill(cachedRange, { keys: found.slice(0, count), after: found[count - 1]?.key })
-      for (cachedRange.isRepeated = round % 3 === 0; random.below(6) > 0; change(10)) {
+      for (; random.below(6) > 0; change(10)) {
         const requested = spanAfter(span, sometimes(random, anyKey(random)), reverse)
         if (cache.find(cachedRange.subject, requested, 'last') === undefined) continue
         const { keys, end } = cache.read(cachedRange, requested, all, 0)

@@ -49,7 +49,7 @@ suite('replicas that were removed from this node', ({ test }) => {
       'the record of the retirement comes first: without it, a restart would find half of the data'
     )
     flushed()
-    expect.is(cleared.length, 3, 'its log, its sessions and its buckets')
+    expect.is(cleared.length, 4, 'its log, its sessions, its buckets and their part of the key index')
     expect.is(owners.at(toBucket(7)), undefined)
     expect.equal(
       records.map(({ key }) => Buffer.compare(key, retiredKey(partition))),

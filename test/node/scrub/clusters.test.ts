@@ -1,5 +1,5 @@
 import { keyText } from '../../../src/base/index.js'
-import { describeKey, isDataKey, verifiedPayload } from '../../../src/core/disk-format/index.js'
+import { describeKey, isDataKey, isIndexKey, verifiedPayload } from '../../../src/core/disk-format/index.js'
 import { expect, suite } from '../../harness.js'
 import { waitUntilReady } from '../scaling-world.js'
 import { run } from '../program-world.js'
@@ -24,6 +24,17 @@ suite('a scrub that is requested', ({ test }) => {
     expect.equal(findingsOf(members), ['b damaged repaired x'])
     for (const { progress } of members) expect.equal([progress?.damagedCount, progress?.uncomparedCount], [0, 0])
     expect.is(valueOn(world, 'b', 'x'), 'good')
+  })
+
+  test('adds a key that the key index lacks, even on a lone node', async () => {
+    const world = await startFilledCluster('a')
+    const indexed = (): ReturnType<typeof recordsOn> =>
+      recordsOn(world, 'a').filter(({ key }) => isIndexKey(key) && keyText(key.subarray(2)) === 'x')
+    world.node('a').disk.write([{ kind: 'delete', key: indexed()[0]!.key }], () => {})
+    await world.run(100)
+    expect.equal(findingsOf(await scrub(world)), ['a damaged repaired x'])
+    await world.run(1500)
+    expect.is(indexed().length, 1)
   })
 
   for (const role of ['slave', 'master'] as const) {
@@ -120,7 +131,8 @@ suite('a scrub that is requested', ({ test }) => {
 
   test('writes each damaged record outside the buckets again, or drops it', async () => {
     const world = await startFilledCluster('abc')
-    const own = (): ReturnType<typeof recordsOn> => recordsOn(world, 'b').filter(({ key }) => !isDataKey(key))
+    const own = (): ReturnType<typeof recordsOn> =>
+      recordsOn(world, 'b').filter(({ key }) => !isDataKey(key) && !isIndexKey(key))
     for (const { key } of own()) world.node('b').disk.corrupt(key)
     expect.equal([...new Set(findingsOf(await scrub(world)))], ['b damaged repaired'])
     for (const { key, value } of own()) expect.ok(verifiedPayload(key, value), describeKey(key))

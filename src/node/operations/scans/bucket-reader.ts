@@ -1,10 +1,10 @@
-import { BUCKET_COUNT, keyText } from '../../../base/index.js'
-import type { Bucket } from '../../../base/index.js'
-import { hasExpired, parseRecordKey, valueRecordRange } from '../../../core/kv/index.js'
+import { BUCKET_COUNT, toBucket } from '../../../base/index.js'
+import type { BucketRange } from '../../../base/index.js'
+import { clientKeyOf, hasExpired } from '../../../core/kv/index.js'
 import { foundBytes } from '../../../../protocols/kv/index.js'
 import type { FoundKey, KeySpan, ScanQuery } from '../../../../protocols/kv/index.js'
-import type { BucketRead, BucketResult } from '../../persistence/range-reader.js'
 import type { RequestQueue } from '../../replicas/proposals/request-queue.js'
+import type { SourceRead, SourceResult } from './index-reader.js'
 import { containsSpan, endOf, spanAfter, spanOf, startOf, withStart } from './key-spans.js'
 import type { ListingCache } from './listing-cache.js'
 import { countOfFullPage } from './page-merge.js'
@@ -18,11 +18,11 @@ import type { CachedKeys, CachedRange, CacheScope } from './cached-range.js'
  */
 const GROWTH_FACTOR = 3
 /**
- * A scan skips expired keys, so it has to read more records than it returns: this many extra for each expired key that
- * it has met in the bucket. The buckets that are read together get at most `EXPIRED_AHEAD_MAX` extra records in total.
+ * A scan skips expired keys, and other partitions' keys in the key index. So it reads this many extra records for each
+ * one that it has skipped in a source. The sources that are read together get at most `SKIPPED_AHEAD_MAX` extra records in total.
  */
-const EXPIRED_FACTOR = 3
-const EXPIRED_AHEAD_MAX = 10_000
+const SKIPPED_FACTOR = 3
+const SKIPPED_AHEAD_MAX = 10_000
 /**
  * The number of result pages that stay cached for a key scan that clients request repeatedly. For other scans, only the
  * first page stays cached.
@@ -31,9 +31,9 @@ const REPEATED_PAGES_MAX = 8
 
 /** One bucket read, divided into the keys that were cached when it was planned and the rest to read from disk. */
 export interface PlannedRead {
-  readonly request: RunRead<Bucket>
+  readonly request: RunRead<BucketRange>
   /** The disk read. Undefined if the cache has the complete result. */
-  readonly disk: BucketRead | undefined
+  readonly disk: SourceRead | undefined
   readonly known: CachedKeys
   /**
    * Set if the result of the disk read may be cached. `cachedRange` is the cache entry that the read will fill.
@@ -52,7 +52,7 @@ const ALL_KEYS = spanOf({})
 const NO_KEYS: PagePart = { keys: [], after: undefined }
 
 /**
- * Reads buckets for one scan query. Keys come from the cached key ranges as far as those reach, and from the disk
+ * Reads the sources of one scan query: single buckets, or ranges of buckets through the key index. Keys come from the cached key ranges as far as those reach, and from the disk
  * beyond them.
  */
 export class BucketReader {
@@ -67,16 +67,10 @@ export class BucketReader {
    * buckets does not: it finishes one bucket at a time, and has nothing to read ahead.
    */
   readonly #usesCache: boolean
-  /**
-   * Whether this is the first page of a multi-bucket scan that was not requested recently. The client might never
-   * request a second page, so most reads are not cached. Reads that reach the end of the key range are cached anyway:
-   * they can be costly to repeat, because they skip deleted keys.
-   */
-  readonly #isFirstTime: boolean
   readonly #values: CacheScope['values']
-  readonly #expiredCounts = new Map<Bucket, number>()
-  /** The buckets that were read from the disk. */
-  readonly #read = new Set<Bucket>()
+  readonly #skippedCounts = new Map<BucketRange, number>()
+  /** The sources that were read from the disk. */
+  readonly #read = new Set<BucketRange>()
   /**
    * The limits of the scan query's first disk read. They show how many of a result page's keys and bytes one bucket is
    * expected to supply.
@@ -91,28 +85,23 @@ export class BucketReader {
     this.#isOneBucket = query.buckets.first === query.buckets.last
     const isMerge = query.order === 'bytes' && !this.#isOneBucket
     this.#usesCache = cache.isEnabled && (isMerge || this.#isOneBucket)
-    this.#isFirstTime =
-      this.#usesCache &&
-      isMerge &&
-      query.after === undefined &&
-      !cache.isRepeated(`${query.buckets.first} ${keyText(startOf(query.span, query.reverse) ?? ALL_KEYS.from)}`)
     this.#values = !query.withValues ? 'none' : isMerge ? 'small' : 'all'
   }
 
-  get hasMetExpired(): boolean {
-    return this.#expiredCounts.size > 0
+  get hasSkipped(): boolean {
+    return this.#skippedCounts.size > 0
   }
 
   /**
-   * Caches that a bucket is empty. Listing its future keys then needs no disk read, which would have to skip all its
+   * Caches that a source is empty. Listing its future keys then needs no disk read, which would have to skip all its
    * tombstones.
    */
-  noteEmpty(bucket: Bucket): void {
-    if (!this.#usesCache || this.#aheadBytes < CACHED_RANGE_BYTES) return
-    const subject = this.#cacheScopeOf(bucket)
+  noteEmpty(source: BucketRange): void {
+    if (!this.#usesCache || this.#aheadBytes(source) < CACHED_RANGE_BYTES) return
+    const subject = this.#cacheScopeOf(source)
     const known = this.#cache.find(subject, this.#span, 'last')
     if (known === undefined || !containsSpan(known.span, this.#span))
-      this.#cache.fill(this.#cache.begin(subject, ALL_KEYS, this.#aheadBytes), NO_KEYS)
+      this.#cache.fill(this.#cache.begin(subject, ALL_KEYS, this.#aheadBytes(source)), NO_KEYS)
   }
 
   /**
@@ -120,7 +109,7 @@ export class BucketReader {
    * may have fewer keys than requested, because the page may need no more from this bucket. In a single-bucket scan it
    * has to be complete, so that the page is from one point in time.
    */
-  fromMemory(request: RunRead<Bucket>, timeMs: number): PagePart | undefined {
+  fromMemory(request: RunRead<BucketRange>, timeMs: number): PagePart | undefined {
     this.#share ??= request
     const { known } = this.#lookUp(request, this.#isOneBucket ? 'farthest' : 'last')
     if (known.end === 'cached-range' && (this.#isOneBucket || known.keys.length === 0)) return undefined
@@ -132,36 +121,40 @@ export class BucketReader {
    * between this call and the start of the disk read.
    * @param readCount how many bucket reads are sent to the disk together, including this one
    */
-  plan(request: RunRead<Bucket>, readCount: number): PlannedRead {
-    const { database, reverse, after } = this.#query
-    const subject = this.#cacheScopeOf(request.run.source)
-    const { bucket } = subject
+  plan(request: RunRead<BucketRange>, readCount: number): PlannedRead {
+    const { reverse, after } = this.#query
+    const { source } = request.run
+    const subject = this.#cacheScopeOf(source)
     const { cachedRange: before, known } = this.#lookUp(request, 'farthest')
     if (known.end !== 'cached-range') return { request, disk: undefined, known }
     const limits = this.#limitsOf(request, known, before)
     const span = before === undefined ? limits.span : withStart(limits.span, endOf(before.span, reverse), reverse)
-    const expiredCount = EXPIRED_FACTOR * (this.#expiredCounts.get(bucket) ?? 0)
-    const { from, to } = valueRecordRange(database, subject.generation, span)
-    const disk: BucketRead = {
-      bucket,
-      from,
-      to,
+    const skippedCount = SKIPPED_FACTOR * (this.#skippedCounts.get(source) ?? 0)
+    const disk: SourceRead = {
+      buckets: source,
+      generations: subject.generations,
+      span,
       reverse,
-      countMax: limits.countMax + Math.min(Math.ceil(EXPIRED_AHEAD_MAX / readCount), expiredCount),
+      countMax: limits.countMax + Math.min(Math.ceil(SKIPPED_AHEAD_MAX / readCount), skippedCount),
       bytesMax: limits.bytesMax,
-      headsSuffice: this.#values !== 'all',
-      givesDamage: true
+      headsSuffice: this.#values !== 'all'
     }
     if (!this.#usesCache) return { request, disk, known }
     // The new cached range also gets the cached keys that this query has already read. The page may end before those
     // keys, and the scan's next page then needs them again.
     const { passed, keys = [] } = before?.divide(this.#span) ?? {}
     const full = before === undefined ? span : withStart(span, startOf(before.span, reverse), reverse)
-    const cachedRange = this.#cache.begin(subject, spanAfter(full, passed, reverse), this.#aheadBytes)
+    const cachedRange = this.#cache.begin(subject, spanAfter(full, passed, reverse), this.#aheadBytes(source))
     cachedRange.readCount = limits.countMax
     cachedRange.keptCount =
       before === undefined ? Number(after === undefined) : Math.max(0, before.keptCount - Number(passed !== undefined))
     return { request, disk, known, next: { cachedRange, before, keys } }
+  }
+
+  /** Plans to list the first keys that these buckets have in the whole span of the scan. */
+  planList(buckets: BucketRange, countMax: number): SourceRead {
+    const { generations } = this.#cacheScopeOf(buckets)
+    return { buckets, generations, span: this.#query.span, reverse: false, countMax, bytesMax: Infinity }
   }
 
   /** Drops the cached range that a planned read was going to fill. Called if the read's result will not be cached. */
@@ -174,20 +167,20 @@ export class BucketReader {
    * @param timeMs the time when the read was planned, which decides what has expired
    * @param loggedMs the partition's time according to its Raft log, at that same moment
    */
-  end(planned: PlannedRead, result: BucketResult | undefined, timeMs: number, loggedMs: number): PagePart | undefined {
+  end(planned: PlannedRead, result: SourceResult | undefined, timeMs: number, loggedMs: number): PagePart | undefined {
     const { request, known, next } = planned
     if (result === undefined) return this.#withoutExpired(request, partOf(known), timeMs)
-    const { records, rest, last } = result
-    const isLeftOut = rest !== undefined && last === undefined
-    const isWanted = !this.#isFirstTime || rest === undefined || next?.before !== undefined
-    const isKept = next !== undefined && isWanted && !isLeftOut && records.every(({ damage }) => damage === undefined)
+    const { records, isExhausted, after, skippedCount = 0 } = result
+    const isLeftOut = !isExhausted && after === undefined
+    const isKept = next !== undefined && !isLeftOut && records.every(({ damage }) => damage === undefined)
     if (!isKept) this.cancel(planned)
     if (isLeftOut) return undefined
-    this.#read.add(request.run.source)
+    const { source } = request.run
+    this.#read.add(source)
+    if (skippedCount > 0) this.#noteSkipped(source, skippedCount)
     const read = records.map(({ key, stored, damage, valueBytes }) =>
       toFoundKey(clientKeyOf(key), stored, damage === undefined ? this.#values : 'none', valueBytes)
     )
-    const after = rest === undefined || last === undefined ? undefined : clientKeyOf(last)
     if (isKept)
       this.#cache.fill(next.cachedRange, { keys: next.keys.concat(withoutExpired(read, loggedMs)), after }, next.before)
     const part = this.#withoutExpired(request, { keys: known.keys.concat(read), after }, timeMs)
@@ -196,22 +189,25 @@ export class BucketReader {
     return { keys: part.keys.slice(0, count), after: part.keys[count - 1]?.key }
   }
 
-  get #aheadBytes(): number {
-    return this.#cache.aheadBytes(this.#isOneBucket ? 1 : BUCKET_COUNT)
+  #aheadBytes({ first, last }: BucketRange): number {
+    return this.#cache.aheadBytes(this.#isOneBucket ? 1 : BUCKET_COUNT / (last - first + 1))
   }
 
-  #cacheScopeOf(bucket: Bucket): CacheScope {
+  #cacheScopeOf(buckets: BucketRange): CacheScope {
     const { database, reverse } = this.#query
-    const generation = this.#queue.machine.counts.generation(bucket, database)
-    return { bucket, database, generation, reverse, values: this.#values }
+    const { counts } = this.#queue.machine
+    const generations: number[] = []
+    for (let at: number = buckets.first; at <= buckets.last; at++)
+      generations.push(counts.generation(toBucket(at), database))
+    return { buckets, database, generations, reverse, values: this.#values }
   }
 
-  #spanOf({ span, after, reverse }: RunRead<Bucket>): KeySpan {
+  #spanOf({ span, after, reverse }: RunRead<BucketRange>): KeySpan {
     return span === this.#query.span && after === this.#query.after ? this.#span : spanAfter(span, after, reverse)
   }
 
   #lookUp(
-    request: RunRead<Bucket>,
+    request: RunRead<BucketRange>,
     choice: 'last' | 'farthest'
   ): { readonly cachedRange: CachedRange | undefined; readonly known: CachedKeys } {
     const span = this.#spanOf(request)
@@ -220,10 +216,7 @@ export class BucketReader {
       : undefined
     if (cachedRange === undefined) return { cachedRange, known: NOTHING_KNOWN }
     if (request.after === undefined) cachedRange.keptCount = REPEATED_PAGES_MAX
-    // With `isRepeated`, the cache keeps one result object per key, which takes three times the memory. That is too
-    // much for a scan of all 1,024 buckets, so only single-bucket scans enable it.
-    cachedRange.isRepeated ||= this.#isOneBucket && cachedRange.keptCount > 1
-    const countMax = request.countMax + EXPIRED_FACTOR * (this.#expiredCounts.get(request.run.source) ?? 0)
+    const countMax = request.countMax + SKIPPED_FACTOR * (this.#skippedCounts.get(request.run.source) ?? 0)
     const known = this.#cache.read(
       cachedRange,
       span,
@@ -240,7 +233,7 @@ export class BucketReader {
    * `request` are not used unchanged: its creator (`PageMerge`) deliberately requests too much, to avoid further reads.
    */
   #limitsOf(
-    request: RunRead<Bucket>,
+    request: RunRead<BucketRange>,
     known: CachedKeys,
     before: CachedRange | undefined
   ): Pick<PageLimits, 'span' | 'countMax' | 'bytesMax'> {
@@ -248,7 +241,7 @@ export class BucketReader {
     const bytesMax = known.keys.reduce((left, found) => left - foundBytes(found), request.bytesMax)
     if (!this.#usesCache || this.#read.has(request.run.source))
       return { span: this.#spanOf(request), countMax, bytesMax }
-    const aheadBytes = this.#aheadBytes
+    const aheadBytes = this.#aheadBytes(request.run.source)
     const aheadCount =
       before === undefined ? 0 : Math.min(GROWTH_FACTOR * before.readCount, Math.ceil(aheadBytes / before.meanKeyBytes))
     const span = spanAfter(this.#query.span, request.after, request.reverse)
@@ -263,11 +256,15 @@ export class BucketReader {
     }
   }
 
-  #withoutExpired({ run: { source } }: RunRead<Bucket>, part: PagePart, timeMs: number): PagePart {
+  #withoutExpired({ run: { source } }: RunRead<BucketRange>, part: PagePart, timeMs: number): PagePart {
     const keys = withoutExpired(part.keys, timeMs)
     if (keys === part.keys) return part
-    this.#expiredCounts.set(source, (this.#expiredCounts.get(source) ?? 0) + part.keys.length - keys.length)
+    this.#noteSkipped(source, part.keys.length - keys.length)
     return { keys, after: part.after }
+  }
+
+  #noteSkipped(source: BucketRange, count: number): void {
+    this.#skippedCounts.set(source, (this.#skippedCounts.get(source) ?? 0) + count)
   }
 }
 
@@ -277,10 +274,4 @@ const partOf = ({ keys, end }: CachedKeys): PagePart => ({ keys, after: end === 
 function withoutExpired(keys: readonly FoundKey[], timeMs: number): readonly FoundKey[] {
   for (const found of keys) if (hasExpired(found, timeMs)) return keys.filter((each) => !hasExpired(each, timeMs))
   return keys
-}
-
-/** Extracts the client's key from a record's storage key. */
-function clientKeyOf(record: Uint8Array): Uint8Array {
-  const parsed = parseRecordKey(record)
-  return parsed.kind === 'value' ? parsed.key : record
 }

@@ -1,4 +1,4 @@
-import type { Bucket } from '../../../base/index.js'
+import type { Bucket, BucketRange } from '../../../base/index.js'
 import { foundBytes } from '../../../../protocols/kv/index.js'
 import type { FoundKey } from '../../../../protocols/kv/index.js'
 import { countOfFullPage } from './page-merge.js'
@@ -18,7 +18,7 @@ export class BucketWalk {
   readonly #limits: PageLimits
   readonly #keyCountOf: (bucket: Bucket) => number
   /** The buckets that have not been read to their end yet, in order. */
-  readonly #runs: Array<Run<Bucket>>
+  readonly #runs: Array<Run<BucketRange>>
   readonly #keys: FoundKey[] = []
   #sizeBytes = 0
   #reach = 1
@@ -37,8 +37,12 @@ export class BucketWalk {
     this.#limits = limits
     this.#keyCountOf = keyCountOf
     this.#runs = buckets
-      .map((source, at) => ({ source, after: at === 0 ? limits.after : undefined, isDone: false }))
-      .filter(({ source }) => keyCountOf(source) > 0)
+      .map((first, at) => ({
+        source: { first, last: first },
+        after: at === 0 ? limits.after : undefined,
+        isDone: false
+      }))
+      .filter(({ source }) => keyCountOf(source.first) > 0)
     this.#roundBucket = this.bucket
   }
 
@@ -47,7 +51,7 @@ export class BucketWalk {
    * if all buckets are finished.
    */
   get bucket(): Bucket | undefined {
-    return this.#runs[0]?.source
+    return this.#runs[0]?.source.first
   }
 
   get #remaining(): Pick<PageLimits, 'countMax' | 'bytesMax'> | undefined {
@@ -58,11 +62,11 @@ export class BucketWalk {
     return remaining.countMax > 0 && remaining.bytesMax >= 0 ? remaining : undefined
   }
 
-  nextReads(): Array<RunRead<Bucket>> {
+  nextReads(): Array<RunRead<BucketRange>> {
     const remaining = this.#remaining
     if (remaining === undefined) return []
     const { span, reverse } = this.#limits
-    const reads: Array<RunRead<Bucket>> = []
+    const reads: Array<RunRead<BucketRange>> = []
     const likelyReach = Math.max(1, this.#passedCount / this.#keys.length)
     // If the scan is still in the same bucket as at the previous call, do not read ahead: the results from later
     // buckets would be discarded.
@@ -73,7 +77,7 @@ export class BucketWalk {
       if (leftCount <= 0) break
       const countMax = Math.min(remaining.countMax, leftCount)
       reads.push({ run, span, reverse, after: run.after, countMax, bytesMax: remaining.bytesMax })
-      leftCount -= this.#keyCountOf(run.source)
+      leftCount -= this.#keyCountOf(run.source.first)
     }
     return reads
   }
@@ -82,7 +86,7 @@ export class BucketWalk {
    * Adds the keys that one of the `nextReads` has returned for the bucket `run`. Must be called in the order of those
    * reads. The keys are ignored if an earlier bucket is not completely read yet, or if the page is full.
    */
-  add(run: Run<Bucket>, { keys, after }: PagePart): void {
+  add(run: Run<BucketRange>, { keys, after }: PagePart): void {
     const remaining = this.#remaining
     if (remaining === undefined || run !== this.#runs[0]) return
     const taken = keys.slice(0, countOfFullPage(keys, remaining))
@@ -93,7 +97,7 @@ export class BucketWalk {
     run.after = taken.length < keys.length ? taken.at(-1)?.key : after
     if (run.after !== undefined) return
     this.#runs.shift()
-    this.#passedCount += this.#keyCountOf(run.source)
+    this.#passedCount += this.#keyCountOf(run.source.first)
   }
 
   /**

@@ -1,5 +1,5 @@
 import { compareKeys, viewOf } from '../../../base/index.js'
-import type { Bucket, Revision } from '../../../base/index.js'
+import type { BucketRange, Revision } from '../../../base/index.js'
 import { hasExpired } from '../../../core/kv/index.js'
 import type { StoredValue } from '../../../core/kv/index.js'
 import { LARGE_VALUE_BYTES } from '../../../core/disk-format/index.js'
@@ -44,9 +44,11 @@ const NO_BYTES = Buffer.alloc(0)
 
 /** Which records a cached range holds, and in which form. */
 export interface CacheScope {
-  readonly bucket: Bucket
+  /** One bucket, or several that are read through the key index. */
+  readonly buckets: BucketRange
   readonly database: number
-  readonly generation: number
+  /** The database's generation in each of the buckets. */
+  readonly generations: readonly number[]
   readonly reverse: boolean
   /**
    * Which values are cached with the keys. With `small`, a value of `LARGE_VALUE_BYTES` or more is represented by its
@@ -86,7 +88,7 @@ export function toFoundKey(
 const heldBytes = ({ key, value }: FoundKey): number => key.length + (value?.length ?? 0)
 
 /**
- * Caches all keys of one bucket within a span, as they are in the applied state. An empty range records that the span
+ * Caches all keys of some buckets within a span, as they are in the applied state. An empty range records that the span
  * has no keys. Keys that have expired by the logged time may be left out. Keys from the disk are packed into one
  * buffer, because their objects would take three times the memory.
  */
@@ -100,11 +102,6 @@ export class CachedRange {
   meanKeyBytes = HEAD_BYTES
   /** How many consecutive ranges, starting with this one, stay cached after a scan has moved past them. */
   keptCount = 0
-  /**
-   * Whether the same key listing has read this range repeatedly. If so, reads return the same object for a key until
-   * the key changes.
-   */
-  isRepeated = false
   /**
    * Cache eviction flags. `isUsed`: read since the last eviction pass. `isIdle`: not read since the last periodic
    * sweep.
@@ -181,10 +178,6 @@ export class CachedRange {
         this.#dropExpired(loggedMs)
         return this.read(span, { countMax, bytesMax }, loggedMs)
       }
-      if (this.isRepeated && this.#keys[at] !== found) {
-        this.#keys[at] = found
-        this.sizeBytes += SCANNED_KEY_OVERHEAD_BYTES
-      }
       keys.push(found)
       sizeBytes += foundBytes(found)
     }
@@ -252,9 +245,7 @@ export class CachedRange {
    */
   #release(isObject: boolean, found: FoundKey): void {
     this.#roomBytes += WRITTEN_BYTES + heldBytes(found)
-    if (!isObject) return
-    const isPacked = found.key.buffer === this.#packed.buffer
-    this.sizeBytes -= isPacked ? SCANNED_KEY_OVERHEAD_BYTES : WRITTEN_BYTES + heldBytes(found)
+    if (isObject) this.sizeBytes -= WRITTEN_BYTES + heldBytes(found)
   }
 
   #at(at: number): FoundKey {

@@ -1,5 +1,5 @@
-import { textHash } from '../../../base/index.js'
-import type { Bucket } from '../../../base/index.js'
+import { BUCKET_COUNT } from '../../../base/index.js'
+import { indexShardOf } from '../../../core/disk-format/index.js'
 import { isValueRecord, parseRecordKey } from '../../../core/kv/index.js'
 import type { AppliedBlock, KvWrite, WriteBufferObserver } from '../../../core/kv/index.js'
 import type { KeySpan } from '../../../../protocols/kv/index.js'
@@ -8,13 +8,8 @@ import type { PageLimits, PagePart } from './page-merge.js'
 import { CachedRange } from './cached-range.js'
 import type { CachedKeys, CacheScope } from './cached-range.js'
 
-/**
- * The maximum number of cached key ranges per bucket. It is low, because every write to the bucket is compared with
- * each of them.
- */
-const BUCKET_RANGES_MAX = 32
-/** How many recent key listing queries are remembered, to recognise one that is repeated. */
-const SEEN_COUNT_MAX = 2048
+/** The maximum number of cached ranges in a group (`groupOf`). It is low, because writes are compared with each. */
+const GROUP_RANGES_MAX = 32
 /**
  * A cached range that is unused for one to two intervals of this many ms is evicted, so that writes no longer have to
  * update it.
@@ -36,11 +31,10 @@ export class ListingCache implements WriteBufferObserver {
   readonly #bytesMax: number
   /** All cached ranges, in eviction order (second-chance algorithm). */
   readonly #cachedRanges = new Set<CachedRange>()
-  /** Each bucket's cached ranges, least recently used first. */
-  readonly #byBucket = new Map<Bucket, CachedRange[]>()
+  /** Each group's cached ranges, least recently used first. */
+  readonly #byGroup = new Map<number, CachedRange[]>()
   /** The cached ranges that hold the read-ahead of an unfinished scan. */
   readonly #ahead = new Set<CachedRange>()
-  readonly #seen = new Set<number>()
   #sweepAtMs = 0
   #sizeBytes = 0
 
@@ -66,20 +60,11 @@ export class ListingCache implements WriteBufferObserver {
     this.#sweepAtMs = nowMs + SWEEP_MS
   }
 
-  /** Whether the query that `text` describes was made recently. Also remembers the query for later calls. */
-  isRepeated(text: string): boolean {
-    const hash = textHash(text)
-    if (this.#seen.has(hash)) return true
-    if (this.#seen.size === SEEN_COUNT_MAX) this.#seen.clear()
-    this.#seen.add(hash)
-    return false
-  }
-
-  /** How many bytes a scan that covers `bucketCount` buckets may prefetch into the cache from each bucket. */
-  aheadBytes(bucketCount: number): number {
+  /** How many bytes a scan that merges `sourceCount` sources may prefetch into the cache from each. */
+  aheadBytes(sourceCount: number): number {
     return Math.min(
       AHEAD_BYTES_MAX,
-      Math.floor((AHEAD_SHARE * this.#bytesMax) / Math.max(bucketCount, this.#ahead.size))
+      Math.floor((AHEAD_SHARE * this.#bytesMax) / Math.max(sourceCount, this.#ahead.size))
     )
   }
 
@@ -89,7 +74,7 @@ export class ListingCache implements WriteBufferObserver {
    * farthest
    */
   find(subject: CacheScope, span: KeySpan, choice: 'last' | 'farthest'): CachedRange | undefined {
-    const cachedRanges = this.#byBucket.get(subject.bucket)
+    const cachedRanges = this.#byGroup.get(groupOf(subject))
     if (cachedRanges === undefined) return undefined
     const { reverse } = subject
     const start = startOf(span, reverse)
@@ -131,11 +116,11 @@ export class ListingCache implements WriteBufferObserver {
     // Copy the bounds: they may be views that keep a large frame in memory.
     const own = { from: new Uint8Array(span.from), to: span.to && new Uint8Array(span.to) }
     const cachedRange = new CachedRange(subject, own, roomBytes)
-    const cachedRanges = this.#byBucket.get(subject.bucket) ?? []
-    this.#byBucket.set(subject.bucket, cachedRanges)
+    const cachedRanges = this.#byGroup.get(groupOf(subject)) ?? []
+    this.#byGroup.set(groupOf(subject), cachedRanges)
     this.#cachedRanges.add(cachedRange)
     this.#sizeBytes += cachedRange.sizeBytes
-    if (cachedRanges.push(cachedRange) > BUCKET_RANGES_MAX) this.drop(cachedRanges[0]!)
+    if (cachedRanges.push(cachedRange) > GROUP_RANGES_MAX) this.drop(cachedRanges[0]!)
     return cachedRange
   }
 
@@ -158,7 +143,7 @@ export class ListingCache implements WriteBufferObserver {
       if (before.keptCount === 0) this.drop(before)
     }
     const { subject, span } = cachedRange
-    for (const other of this.#byBucket.get(subject.bucket)?.filter((each) => each !== cachedRange) ?? [])
+    for (const other of this.#byGroup.get(groupOf(subject))?.filter((each) => each !== cachedRange) ?? [])
       if (matchesScope(other, subject) && containsSpan(span, other.span)) this.drop(other)
     this.#trim()
   }
@@ -167,30 +152,35 @@ export class ListingCache implements WriteBufferObserver {
     if (!this.#cachedRanges.delete(cachedRange)) return
     this.#ahead.delete(cachedRange)
     this.#sizeBytes -= cachedRange.sizeBytes
-    const { bucket } = cachedRange.subject
-    const cachedRanges = this.#byBucket.get(bucket)!
+    const group = groupOf(cachedRange.subject)
+    const cachedRanges = this.#byGroup.get(group)!
     cachedRanges.splice(cachedRanges.indexOf(cachedRange), 1)
-    if (cachedRanges.length === 0) this.#byBucket.delete(bucket)
+    if (cachedRanges.length === 0) this.#byGroup.delete(group)
   }
 
   onWrite(write: KvWrite): void {
-    if (this.#byBucket.size === 0) return
-    const cachedRanges = this.#byBucket.get(write.bucket)
+    if (this.#byGroup.size === 0) return
+    this.#update(this.#byGroup.get(write.bucket), write)
+    this.#update(this.#byGroup.get(shardGroupOf(write.bucket)), write)
+    this.#trim()
+  }
+
+  #update(cachedRanges: readonly CachedRange[] | undefined, write: KvWrite): void {
     if (cachedRanges === undefined || !isValueRecord(write.key)) return
     const record = parseRecordKey(write.key)
     if (record.kind !== 'value') return
     for (const cachedRange of cachedRanges) {
-      if (cachedRange.subject.database !== record.database || cachedRange.subject.generation !== record.generation)
-        continue
+      const { buckets, database, generations } = cachedRange.subject
+      // A bucket outside the range has no generation here.
+      if (database !== record.database || generations[write.bucket - buckets.first] !== record.generation) continue
       this.#sizeBytes -= cachedRange.sizeBytes
       cachedRange.write(record.key, write.value)
       this.#sizeBytes += cachedRange.sizeBytes
     }
-    this.#trim()
   }
 
   onBlockWrite(block: AppliedBlock): void {
-    if (this.#byBucket.has(block.bucket))
+    if (this.#byGroup.has(block.bucket) || this.#byGroup.has(shardGroupOf(block.bucket)))
       block.forEachWrite((write) => {
         this.onWrite(write)
       })
@@ -213,12 +203,19 @@ export class ListingCache implements WriteBufferObserver {
   }
 }
 
+const shardGroupOf = (bucket: number): number => BUCKET_COUNT + indexShardOf(bucket)
+
+/** The cached ranges of one bucket form a group, and so do those of several buckets in one shard of the key index. */
+const groupOf = ({ buckets: { first, last } }: CacheScope): number => (first === last ? first : shardGroupOf(first))
+
 const matchesScope = (
   { subject, isFilled }: CachedRange,
-  { database, generation, reverse, values }: CacheScope
+  { buckets, database, generations, reverse, values }: CacheScope
 ): boolean =>
   isFilled &&
+  subject.buckets.first === buckets.first &&
+  subject.buckets.last === buckets.last &&
   subject.database === database &&
-  subject.generation === generation &&
   subject.reverse === reverse &&
-  subject.values === values
+  subject.values === values &&
+  subject.generations.every((generation, at) => generation === generations[at])

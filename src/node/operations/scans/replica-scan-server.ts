@@ -1,17 +1,21 @@
-import { toBucket, Semaphore } from '../../../base/index.js'
-import type { Bucket } from '../../../base/index.js'
-import { hasExpired, recordText } from '../../../core/kv/index.js'
+import { BUCKET_COUNT, toBucket, Semaphore } from '../../../base/index.js'
+import type { Bucket, BucketRange } from '../../../base/index.js'
+import { parseDataKey } from '../../../core/disk-format/index.js'
+import { clientKeyOf, hasExpired, recordText, valueRecordRange } from '../../../core/kv/index.js'
 import { foundBytes } from '../../../../protocols/kv/index.js'
 import type { ScanQuery, ScanResult } from '../../../../protocols/kv/index.js'
 import type { Damage } from '../../../ports/index.js'
 import type { ClusterContext } from '../../peers/cluster-context.js'
-import type { BucketRecord, BucketResult } from '../../persistence/range-reader.js'
+import { splitByIndexShard } from '../../persistence/key-index.js'
+import type { BucketRecord, BucketResult, RangeOutcome } from '../../persistence/range-reader.js'
 import { failed, MOVED } from '../../replicas/proposals/pending-request.js'
 import type { PendingRead, ReadMoment, RequestResult } from '../../replicas/proposals/pending-request.js'
 import type { RequestQueue } from '../../replicas/proposals/request-queue.js'
 import { BucketReader } from './bucket-reader.js'
 import type { PlannedRead } from './bucket-reader.js'
 import { BucketWalk } from './bucket-walk.js'
+import { IndexReader } from './index-reader.js'
+import type { SourceRead, SourceResult } from './index-reader.js'
 import type { ListingCache } from './listing-cache.js'
 import { PageMerge } from './page-merge.js'
 import type { RunRead } from './page-merge.js'
@@ -39,6 +43,9 @@ const USUAL_ROUNDS_MAX = 4
  * loop, because writing it to the client takes as long as hundreds of other requests.
  */
 const LARGE_PAGE_BYTES = 256 * 1024
+
+/** A query for at most this many buckets reads each of them: the key index would mostly list others. */
+const UNINDEXED_BUCKETS_MAX = 4
 
 /** A scan waits for the repair of this many records at a time. */
 const REPAIRS_MAX = 1024
@@ -92,7 +99,7 @@ export class ReplicaScanServer {
         }
         if (pageBytes(result) < LARGE_PAGE_BYTES) respond()
         else if (this.#largePages.push(respond) === 1) this.#inNextTurn()
-      }).next()
+      }).begin()
     }
     this.#permits.acquire(1, { resume })
   }
@@ -119,6 +126,27 @@ function firstExpiryMs(response: RequestResult): number {
   return response.result.keys.reduce((least, { expiresAtMs = Infinity }) => Math.min(least, expiresAtMs), Infinity)
 }
 
+const bucketsIn = ({ first, last }: BucketRange): Bucket[] =>
+  Array.from({ length: last - first + 1 }, (_, at) => toBucket(first + at))
+
+const toSourceResult = ({ records, rest, last }: BucketResult): SourceResult => ({
+  records,
+  isExhausted: rest === undefined,
+  after: rest && last && clientKeyOf(last)
+})
+
+/** Whether the key index is likely to be faster than a seek in each of these buckets (`src/node/operations/DESIGN.md`, "Scans"). */
+function usesIndex({ query, queue }: ScanTask, { first, last }: BucketRange): boolean {
+  const { database, order, span, after, countMax } = query
+  const bucketCount = last - first + 1
+  // The index lists the keys of a cleared database until they are removed.
+  if (database !== 0 || bucketCount <= UNINDEXED_BUCKETS_MAX || queue.machine.counts.clearedCount > BUCKET_COUNT)
+    return false
+  return order === 'any'
+    ? span.from.length > 0 || span.to !== undefined
+    : after === undefined || countMax <= bucketCount
+}
+
 /**
  * One scan query at a replica, from its first disk reads to its response. The reads are made in rounds, and each round
  * sees the replica's state at one moment.
@@ -130,8 +158,11 @@ class ReplicaScan {
   readonly #task: ScanTask
   readonly #sliceVersion: number
   readonly #done: (result: RequestResult) => void
-  readonly #last: Bucket
-  readonly #page: PageMerge<Bucket> | BucketWalk
+  /** The buckets that the response covers. */
+  readonly #buckets: BucketRange
+  /** Set if the key index is used: for the keys, or with the order `any` to find the buckets that have some. */
+  readonly #index: IndexReader | undefined
+  #page!: PageMerge<BucketRange> | BucketWalk
   #pauseAtMs: number
   #hasResult = false
   /** The ids (`recordText`) of the records that this scan has found to be damaged beyond repair. */
@@ -152,25 +183,61 @@ class ReplicaScan {
     this.#task = task
     this.#sliceVersion = sliceVersion
     this.#done = done
-    const {
-      query,
-      queue: {
-        machine: { counts }
-      },
-      work
-    } = task
+    const { query, queue, work } = task
     const { first } = query.buckets
-    this.#last = toBucket(Math.min(query.buckets.last, counts.last))
-    const buckets = Array.from({ length: Math.max(0, this.#last - first + 1) }, (_, at) => toBucket(first + at))
-    this.#page =
-      query.order === 'any'
-        ? new BucketWalk(query, buckets, (bucket) => counts.keyCountIn(bucket))
-        : new PageMerge(
-            query,
-            buckets.filter((bucket) => counts.keyCountIn(bucket) > 0)
-          )
-    if (this.#isValid) for (const bucket of buckets) if (counts.keyCountIn(bucket) === 0) reader.noteEmpty(bucket)
+    // The replica may have lost the buckets, in which case `begin` reads nothing.
+    const buckets = { first, last: toBucket(Math.max(first, Math.min(query.buckets.last, queue.machine.counts.last))) }
+    const [shard] = usesIndex(task, buckets) ? splitByIndexShard(buckets, node.doubleBuffer.now) : []
+    this.#index = shard && new IndexReader(node)
+    this.#buckets = query.order === 'any' ? (shard ?? buckets) : buckets
     this.#pauseAtMs = node.turn.nowMs + (work.deadlineMs - node.turn.nowMs) / 4
+  }
+
+  begin(): void {
+    if (!this.#isValid) return this.#done(failed('misrouted', MOVED))
+    if (this.#task.query.order === 'bytes') return this.#merge()
+    if (this.#index === undefined) return this.#walk()
+    // With fewer keys than buckets, most seeks would be in vain.
+    const countMax = bucketsIn(this.#buckets).length
+    this.#index.list(
+      () => (this.#isValid ? [this.#reader.planList(this.#buckets, countMax)] : []),
+      (outcome) => {
+        if (!this.#isValid) return this.#done(failed('misrouted', MOVED))
+        const listed = outcome.kind === 'read' ? outcome.results[0] : undefined
+        this.#walk(listed?.isExhausted === true ? new Set(listed.keys.map(({ bucket }) => bucket)) : undefined)
+      }
+    )
+  }
+
+  /** Begins a page in byte order. */
+  #merge(): void {
+    const sources =
+      this.#index === undefined
+        ? bucketsIn(this.#buckets).map((first) => ({ first, last: first }))
+        : splitByIndexShard(this.#buckets, this.#node.doubleBuffer.now)
+    this.#page = new PageMerge(this.#task.query, this.#withKeys(sources))
+    this.next()
+  }
+
+  /** Begins a page in any order. @param only the buckets that may have keys of the page, if that is known */
+  #walk(only?: ReadonlySet<Bucket>): void {
+    const { query, queue } = this.#task
+    const buckets = bucketsIn(this.#buckets)
+    if (buckets.length === 1) this.#withKeys([this.#buckets])
+    this.#page = new BucketWalk(query, buckets, (bucket) =>
+      only?.has(bucket) === false ? 0 : queue.machine.counts.keyCountIn(bucket)
+    )
+    this.next()
+  }
+
+  /** Leaves out the sources that are empty, and lets the cache note them. */
+  #withKeys(sources: readonly BucketRange[]): BucketRange[] {
+    const { counts } = this.#task.queue.machine
+    return sources.filter((source) => {
+      for (let bucket = source.first; bucket <= source.last; bucket++) if (counts.keyCountIn(bucket) > 0) return true
+      this.#reader.noteEmpty(source)
+      return false
+    })
   }
 
   /**
@@ -222,7 +289,7 @@ class ReplicaScan {
     if (this.#roundCount === 0) return false
     this.#hasResult ||= this.#result() !== undefined
     if (this.#hasResult) this.#pauseAtMs = Math.min(this.#pauseAtMs, nowMs + BUSY_MS_MAX)
-    return nowMs > this.#pauseAtMs && (this.#reader.hasMetExpired || this.#roundCount >= USUAL_ROUNDS_MAX)
+    return nowMs > this.#pauseAtMs && (this.#reader.hasSkipped || this.#roundCount >= USUAL_ROUNDS_MAX)
   }
 
   /**
@@ -230,7 +297,7 @@ class ReplicaScan {
    * concurrent disk reads does not throttle them. Instead they count against the bytes that may be read per event loop
    * turn. Once that budget is spent, even cached keys are read from the disk.
    */
-  #tookFromMemory(read: RunRead<Bucket>): boolean {
+  #tookFromMemory(read: RunRead<BucketRange>): boolean {
     const part = this.#task.queue.hasReadBudget ? this.#reader.fromMemory(read, this.#timeMs) : undefined
     if (part !== undefined) this.#page.add(read.run, part)
     return part !== undefined
@@ -245,11 +312,11 @@ class ReplicaScan {
     return moment.isLocal ? queue.timeMs : queue.machine.counts.timeMs
   }
 
-  #read(reads: ReadonlyArray<RunRead<Bucket>>): void {
+  #read(reads: ReadonlyArray<RunRead<BucketRange>>): void {
     const reader = this.#reader
     let [timeMs, loggedMs] = [0, 0]
     let planned: readonly PlannedRead[] = []
-    this.#node.ranges.read(
+    this.#readSources(
       () => {
         if (!this.#isValid) return []
         timeMs = this.#timeMs
@@ -260,14 +327,16 @@ class ReplicaScan {
       },
       (outcome) => {
         const onDisk = planned.filter(({ disk }) => disk !== undefined)
-        const results = new Map<PlannedRead, BucketResult>(
+        const results = new Map<PlannedRead, SourceResult>(
           outcome.kind === 'read' ? outcome.results.map((result, at) => [onDisk[at]!, result]) : []
         )
         const needed: DamagedRecord[] = []
-        for (const [{ request }, { records }] of results)
+        for (const { records } of results.values())
           for (const record of records) {
             this.#totals.readBytes += record.key.length + record.stored.value.length
-            const damaged = isDamaged(record) ? { ...record, bucket: request.run.source } : undefined
+            const damaged = isDamaged(record)
+              ? { ...record, bucket: parseDataKey(record.damage.key).bucket }
+              : undefined
             if (damaged !== undefined && this.#needsRepair(damaged, timeMs)) needed.push(damaged)
           }
         for (const read of planned) {
@@ -284,6 +353,20 @@ class ReplicaScan {
         if (outcome.isDamage) this.#task.queue.replica.readFailed(outcome.reason)
         this.#done(failed(outcome.isDamage ? 'storage_failed' : 'overloaded', outcome.reason))
       }
+    )
+  }
+
+  #readSources(plan: () => readonly SourceRead[], done: (outcome: RangeOutcome<SourceResult>) => void): void {
+    const { database, order } = this.#task.query
+    if (this.#index !== undefined && order === 'bytes') return this.#index.read(plan, done)
+    this.#node.ranges.read(
+      () =>
+        plan().map(({ buckets, generations, span, reverse, countMax, bytesMax, headsSuffice = false }) => {
+          const { from, to } = valueRecordRange(database, generations[0]!, span)
+          return { bucket: buckets.first, from, to, reverse, countMax, bytesMax, headsSuffice, givesDamage: true }
+        }),
+      (outcome) =>
+        done(outcome.kind === 'read' ? { kind: 'read', results: outcome.results.map(toSourceResult) } : outcome)
     )
   }
 
@@ -318,7 +401,7 @@ class ReplicaScan {
     if (part === undefined) return undefined
     const { keys, after } = part
     const bucket = this.#page instanceof BucketWalk ? this.#page.bucket : undefined
-    if (bucket === undefined) return { kind: 'scan', keys, last: this.#last, after }
+    if (bucket === undefined) return { kind: 'scan', keys, last: this.#buckets.last, after }
     const { query } = this.#task
     if (bucket === query.buckets.first && after === query.after) return undefined
     return { kind: 'scan', keys, last: after === undefined ? toBucket(bucket - 1) : bucket, after }

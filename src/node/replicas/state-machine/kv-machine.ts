@@ -52,6 +52,7 @@ import type { LogEntry } from '../../../../protocols/replication/index.js'
 import type { BucketDoubleBuffer } from '../../persistence/bucket-double-buffer.js'
 import type { DatabaseBloomFilters } from '../../persistence/database-filters.js'
 import type { GroupCommit } from '../../persistence/group-commit.js'
+import { indexOperation } from '../../persistence/key-index.js'
 import type { ChangeListener } from './change-listener.js'
 import type { AppliedPosition, KvMachineCore } from './machine.js'
 import { applyRecoverable } from './recoverable-part.js'
@@ -492,7 +493,9 @@ export class KvMachine implements KvMachineCore {
     const { commit, writeBuffer, doubleBuffer } = this.#parts
     for (const block of this.#unstoredBlocks)
       block.forEachRecord((key, value) => {
-        commit.add(encodeWrite(doubleBuffer, block.bucket, key, value))
+        const operation = encodeWrite(doubleBuffer, block.bucket, key, value)
+        commit.add(operation)
+        commit.add(indexOperation(operation.key, value !== undefined))
       })
     if (this.#unstoredBlocks.length > 0) writeBuffer.storeBlocks(this.#unstoredBlocks, commit.gathering)
     this.#unstoredBlocks = []

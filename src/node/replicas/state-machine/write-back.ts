@@ -5,6 +5,7 @@ import { MultipartPut } from '../../../ports/index.js'
 import type { DiskOperation } from '../../../ports/index.js'
 import type { BucketDoubleBuffer } from '../../persistence/bucket-double-buffer.js'
 import type { GroupCommit } from '../../persistence/group-commit.js'
+import { indexOperation } from '../../persistence/key-index.js'
 
 /**
  * The memory that a dirty record takes besides its key and value. The same number is charged as the fixed cost of
@@ -40,6 +41,8 @@ export class WriteBack {
   readonly #parts: WriteBackParts
   #writes: readonly UnflushedWrite[]
   #encoded: DiskOperation[] = []
+  /** The changes of the key index that `#encoded` needs. */
+  #indexed: Array<DiskOperation | undefined> = []
   readonly #metadata: readonly DiskOperation[]
 
   /**
@@ -69,8 +72,10 @@ export class WriteBack {
   encode(bytesMax: number): number {
     let bytes = 0
     while (bytes < bytesMax && !this.isEncoded) {
-      const { bucket, key, value, sizeBytes } = this.#writes[this.#encoded.length]!
-      this.#encoded.push(encodeWrite(this.#parts.doubleBuffer, bucket, key, value))
+      const { bucket, key, value, sizeBytes, isOverwrite } = this.#writes[this.#encoded.length]!
+      const operation = encodeWrite(this.#parts.doubleBuffer, bucket, key, value)
+      this.#encoded.push(operation)
+      if (!isOverwrite) this.#indexed.push(indexOperation(operation.key, value !== undefined))
       bytes += DIRTY_OVERHEAD_BYTES + sizeBytes
     }
     return bytes
@@ -81,9 +86,11 @@ export class WriteBack {
     const { commit, writeBuffer } = this.#parts
     this.encode(Infinity)
     for (const operation of this.#encoded) commit.add(operation)
+    for (const operation of this.#indexed) commit.add(operation)
     for (const operation of this.#metadata) commit.add(operation)
     if (this.#writes.length > 0) writeBuffer.store(this.#writes, commit.gathering)
     this.#writes = []
     this.#encoded = []
+    this.#indexed = []
   }
 }

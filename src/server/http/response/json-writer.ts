@@ -97,13 +97,6 @@ export class JsonWriter {
     return this
   }
 
-  /** Appends JSON that was written earlier. */
-  copy(bytes: Uint8Array): this {
-    this.#reserve(bytes.length).set(bytes, this.#size)
-    this.#size += bytes.length
-    return this
-  }
-
   /** Appends short ASCII text as it is. */
   ascii(text: string): this {
     const buffer = this.#reserve(text.length)

@@ -17,7 +17,7 @@ import { RequestError, badRequest, quote } from '../request/request-error.js'
 import { lineHeaders, NDJSON, responsesOverloaded, readJsonHeaders } from '../response/reply.js'
 import { MANY_KEYS } from '../connection/pipeline-sequencer.js'
 import { ResponseStream, SharedChunk, type StreamOwner } from '../response/response-stream.js'
-import { keyLines, writeFilteredPage } from './key-list.js'
+import { keyLines, keyPage } from './scan-json.js'
 import { unlessOneKey } from './key-routes.js'
 import { type ScanFilter, filterKeys, parseScanFilter } from './scan-filter.js'
 import { consistency, db, entrySchema } from './schemas.js'
@@ -172,9 +172,9 @@ function boundOf(included: Buffer | undefined, excluded: Buffer | undefined): Ke
 function respondWithPage(exchange: Exchange, response: ScanResponse, filter: ScanFilter | undefined): void {
   if (response.kind === 'failed') return exchange.fail(response.detail)
   const { keys, cursor } = response
-  if (filter === undefined) return exchange.succeed(exchange.shared.pages.write(keys, cursor), readJsonHeaders)
+  if (filter === undefined) return exchange.succeed(keyPage(keys, cursor), readJsonHeaders)
   filterKeys(exchange, keys, filter, (found) => {
-    exchange.succeed(writeFilteredPage(found, cursor, keys.length), readJsonHeaders)
+    exchange.succeed(keyPage(found, cursor, keys.length), readJsonHeaders)
   })
 }
 
@@ -215,7 +215,7 @@ class ScanStream implements StreamOwner {
   onDrain(): void {
     const exchange = this.#exchange
     if (exchange.settled) return
-    // Sorted scans of database 0 use the largest pages, because each page reads all 1,024 buckets, whatever its size.
+    // Sorted scans of database 0 use the largest pages, which read the buckets in sequence instead of key by key.
     const pageLimit = this.#request.database === 0 && this.#request.order === 'bytes' ? SCAN_LIMIT_MAX : LIMIT_DEFAULT
     const request = { ...this.#request, limit: Math.min(this.#leftCount, pageLimit), cursor: this.#cursor }
     exchange.api.store.scan(
