@@ -6,21 +6,22 @@ import { MIB } from '../base/index.js'
  * (`docs/internals/measurements.md`, "Memory use under load").
  */
 export const MEMORY_BYTES_MIN = 256 * MIB
-/** From this memory limit upwards, the budgets are as large as on a node without a memory limit. */
+/** From this memory limit upwards, most budgets are as large as on a node without a memory limit. */
 export const MEMORY_BYTES_AMPLE = 1536 * MIB
 
 /**
  * All budgets that follow from a node's memory limit. Each has its `least` value at `MEMORY_BYTES_MIN`, and grows
  * linearly to `most` at `MEMORY_BYTES_AMPLE`. A test checks that `most` equals the default of the corresponding option.
+ * Those with `grows`, which only a large database uses up, keep growing beyond that.
  * The `least` values add up to much less than the limit, because a client's data is copied several times on its way to
  * the disk, and the copies stay in memory until they are garbage-collected. `npm run suite -- memory` shows whether a
  * node keeps to its limit.
  */
 export const MEMORY_BUDGETS = {
-  /** The size of each of LevelDB's two write buffers. This budget and the next two are for `LevelDiskOptions`. */
-  writeBufferBytes: { least: 3 * MIB, most: 8 * MIB },
+  /** The limit on each of LevelDB's two write buffers. This budget and the next two are for `LevelDiskOptions`. */
+  writeBufferBytes: { least: 3 * MIB, most: 8 * MIB, grows: true },
   blockCacheBytes: { least: MIB, most: 8 * MIB },
-  openTablesMax: { least: 128, most: 1000 },
+  openTablesMax: { least: 128, most: 1000, grows: true },
   /** The memory for the cache of values. This budget and the following ones set fields of `NodeTuning`. */
   valueCacheBytes: { least: 2 * MIB, most: 24 * MIB },
   logMemoryBytes: { least: 8 * MIB, most: 64 * MIB },
@@ -68,7 +69,7 @@ export const MEMORY_BUDGETS = {
    * memory limit never forces them.
    */
   heapBytesMax: { least: 64 * MIB, most: 640 * MIB }
-} as const satisfies Readonly<Record<string, { readonly least: number; readonly most: number }>>
+} as const satisfies Readonly<Record<string, { readonly least: number; readonly most: number; readonly grows?: true }>>
 
 export type MemoryBudgetName = keyof typeof MEMORY_BUDGETS
 export type MemoryBudgets = { readonly [Name in MemoryBudgetName]: number }
@@ -104,10 +105,10 @@ export function liveBytesMaxOf(limitBytes: number): number {
  */
 export function computeMemoryBudgets(limitBytes: number): MemoryBudgets | undefined {
   if (limitBytes === Infinity) return undefined
-  const share = Math.min(1, shareOf(limitBytes))
-  const budgets = Object.entries(MEMORY_BUDGETS).map(([name, { least, most }]) => [
+  const share = shareOf(limitBytes)
+  const budgets = Object.entries(MEMORY_BUDGETS).map(([name, row]) => [
     name,
-    Math.floor(least + share * (most - least))
+    Math.floor(row.least + ('grows' in row ? share : Math.min(1, share)) * (row.most - row.least))
   ])
   // The cast is safe: `budgets` has exactly the keys of `MEMORY_BUDGETS`.
   return Object.fromEntries(budgets) as MemoryBudgets

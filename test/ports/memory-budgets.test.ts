@@ -37,9 +37,11 @@ suite('the budgets of a memory limit', ({ test }) => {
 
   test('are the defaults if there is ample memory', () => {
     const budgets = budgetsOf(MEMORY_BYTES_AMPLE)
-    expect.equal(budgetsOf(64 * MEMORY_BYTES_AMPLE), budgets)
+    const { writeBufferBytes, openTablesMax } = budgets
+    const huge = budgetsOf(64 * MEMORY_BYTES_AMPLE)
+    expect.equal({ ...huge, writeBufferBytes, openTablesMax }, budgets)
     expect.equal(buildNodeTuning(configured, budgets), defaultTuning)
-    expect.equal(toLevelDiskOptions({}, LARGE_DISK_BYTES, budgets), defaultLevelDiskOptions(LARGE_DISK_BYTES))
+    expect.equal(toLevelDiskOptions({}, LARGE_DISK_BYTES, huge), defaultLevelDiskOptions(LARGE_DISK_BYTES))
     expect.equal(
       [budgets.bodiesBytesMax, budgets.responsesBytesMax, budgets.clientConnectionsMax, budgets.sendQueueBytesMax],
       [
@@ -93,5 +95,18 @@ suite('the budgets of a memory limit', ({ test }) => {
     expect.is(buildNodeTuning({ ...configured, requestsMax: 9000 }, budgets).requestsMax, 9000)
     expect.is(toLevelDiskOptions({}, LARGE_DISK_BYTES, budgets).writeBufferBytes, budgets.writeBufferBytes)
     expect.is(toLevelDiskOptions({}, 256 * MIB, budgets).writeBufferBytes, MIB)
+  })
+
+  test('let the write buffer grow with the database, as far as memory and disk allow', () => {
+    for (const [databaseMib, diskMib, memoryMib, expectedMib] of [
+      [100, 2 ** 20, Infinity, 8],
+      [1024, 2 ** 20, Infinity, 32],
+      [10_000, 2 ** 20, Infinity, 64],
+      [10_000, 16_384, Infinity, 16],
+      [10_000, 2 ** 20, 4096, 18]
+    ] as const) {
+      const options = toLevelDiskOptions({}, diskMib * MIB, computeMemoryBudgets(memoryMib * MIB), databaseMib * MIB)
+      expect.is(options.writeBufferBytes, expectedMib * MIB)
+    }
   })
 })

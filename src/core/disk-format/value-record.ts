@@ -2,6 +2,7 @@ import { DecodeError, type Revision } from '../../base/index.js'
 import { STRING_TAG, storedValue, VALUE_TYPES, type StoredValue } from '../../../protocols/kv/index.js'
 import { describeKey } from './key-parser.js'
 import { CHECKSUM_BYTES, extendChecksum, fillInChecksum, verifyChecksum } from './checksum.js'
+import { DATA_KEY_OVERHEAD_BYTES } from './key-layout.js'
 import { LARGE_VALUE_BYTES } from './record-codec.js'
 
 /**
@@ -19,6 +20,11 @@ const LAYOUT_EXPIRING = 1
 const LAYOUT_HOLE = 2
 const EXPIRY_BYTES = 6
 const HOLE_BYTES = 8
+/**
+ * A client's string of this many bytes is stored apart from its header, so that the disk can leave it where the Raft
+ * log wrote it (`docs/internals/measurements.md`, "Write amplification").
+ */
+export const SEPARATE_STRING_BYTES = 256
 
 /** A value record's metadata: everything except the value's bytes. */
 export interface RecordHeader extends Omit<StoredValue, 'value'> {
@@ -51,6 +57,16 @@ export function encodeValueRecord(
   return fillInChecksum(key, record)
 }
 
+/**
+ * Whether a value is stored apart from its header. The records of collections are rewritten often and are in no log
+ * entry, so that pays only for large ones. `src/core/kv/record-keys.ts` says which keys are a client's.
+ */
+export function isSeparateValue(key: Uint8Array, { value, typeTag = STRING_TAG }: StoredValue): boolean {
+  if (value.length < SEPARATE_STRING_BYTES) return false
+  const isClientKey = key[DATA_KEY_OVERHEAD_BYTES] !== 0xff || key[DATA_KEY_OVERHEAD_BYTES + 1]! <= 1
+  return value.length >= LARGE_VALUE_BYTES || (isClientKey && typeTag === STRING_TAG)
+}
+
 /** Like `encodeValueRecord`, but returns two buffers: the header, and the value itself. */
 export function valueRecordParts(key: Uint8Array, stored: StoredValue): Uint8Array[] {
   const { value, revision, expiresAtMs, typeTag } = stored
@@ -59,11 +75,12 @@ export function valueRecordParts(key: Uint8Array, stored: StoredValue): Uint8Arr
   ])
 }
 
-/** Splits an encoded record into header and value, if the value is large. @throws {DecodeError} */
+/** Splits an encoded record into header and value, if `isSeparateValue`. @throws {DecodeError} */
 export function splitValueRecord(key: Uint8Array, record: Uint8Array): Uint8Array[] {
   if (isHole(record)) return [record]
-  const { value } = decodeValueHeader(key, record)
-  return value.length < LARGE_VALUE_BYTES ? [record] : [record.subarray(0, record.length - value.length), value]
+  const stored = decodeValueHeader(key, record)
+  const { value } = stored
+  return isSeparateValue(key, stored) ? [record.subarray(0, record.length - value.length), value] : [record]
 }
 
 /**

@@ -9,6 +9,7 @@ import { measureSpace } from './free-space.js'
 import { examineLog } from './log-examination.js'
 import { databaseDirectory, FOREIGN_FORMAT, inspectDirectory, logDirectory } from './marker.js'
 import { defaultLevelDiskOptions } from './options.js'
+import { measureDatabaseBytes } from './replayed-logs.js'
 
 /** The disk latency probe makes this many small durable writes, but starts none after `PROBE_MS_MAX`. */
 const PROBE_WRITES = 20
@@ -42,7 +43,7 @@ export async function examineDirectory(directory: string, keyFile: string): Prom
     if (key !== undefined) await access(join(directory, keyFile), constants.R_OK)
     const space = await measureSpace(existing)
     if (space.capacityBytes === 0) return { unusable: 'its file system does not store files' }
-    const { reserveBytes } = defaultLevelDiskOptions(space.capacityBytes)
+    const { reserveBytes } = defaultLevelDiskOptions(space.capacityBytes, await measureDatabaseBytes(directory))
     return {
       ...space,
       exists,

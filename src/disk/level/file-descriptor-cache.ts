@@ -1,8 +1,5 @@
 import { closeSync, openSync } from 'node:fs'
 
-/** How many files stay open while nothing reads them. Others are opened again for each read. */
-const IDLE_COUNT_MAX = 16
-
 export interface OpenFile {
   readonly descriptor: number
   /** To be called once, when the descriptor is no longer used. */
@@ -19,8 +16,11 @@ export class FileDescriptorCache {
   /** The open files by path, the least recently used first. Being in this map counts as one user in `userCount`. */
   readonly #kept = new Map<string, OpenFile & { userCount: number }>()
 
-  /** @param flags the flags with which files are opened, as for open(2) */
-  constructor(flags: number, countMax = IDLE_COUNT_MAX) {
+  /**
+   * @param flags the flags with which files are opened, as for open(2)
+   * @param countMax how many files stay open while nothing uses them
+   */
+  constructor(flags: number, countMax: number) {
     this.#flags = flags
     this.#countMax = countMax
   }

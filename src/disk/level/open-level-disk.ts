@@ -1,5 +1,5 @@
 import { access, constants } from 'node:fs/promises'
-import { assert, DecodeError, silentLogger } from '../../base/index.js'
+import { assert, DecodeError, MIB, silentLogger } from '../../base/index.js'
 import type { Logger } from '../../base/index.js'
 import { START_AS_NEW_NODE, DiskError } from '../../ports/index.js'
 import type { MemoryBudgets } from '../../ports/index.js'
@@ -14,10 +14,13 @@ import { FreeSpaceMeter, measureSpace } from './free-space.js'
 import { LevelDisk } from './level-disk.js'
 import type { Database } from './level-entries.js'
 import { databaseDirectory, FOREIGN_FORMAT, inspectDirectory, writeFormat, writeMarker } from './marker.js'
-import { checkReplayedLogs, measureOpeningBytes } from './replayed-logs.js'
+import { checkReplayedLogs, measureDatabaseBytes, measureOpeningBytes } from './replayed-logs.js'
 import { TableVerifier } from './table-verifier.js'
 import { BALLAST_SHARE, startBytesOf, toLevelDiskOptions } from './options.js'
 import type { LevelDiskOptions } from './options.js'
+
+/** `Disk.batchBytesMax` is half a write buffer, up to this. Clients wait while a batch is written. */
+const BATCH_BYTES_MAX = 4 * MIB
 
 /**
  * Opens a node's database in `directory`, exclusively for this process. Creates the directory and the database if the
@@ -33,7 +36,8 @@ export async function openLevelDisk(
 ): Promise<LevelDisk> {
   try {
     await makeWritableDirectory(directory)
-    const options = toLevelDiskOptions(chosen, (await measureSpace(directory)).capacityBytes, budgets)
+    const { capacityBytes } = await measureSpace(directory)
+    const options = toLevelDiskOptions(chosen, capacityBytes, budgets, await measureDatabaseBytes(directory))
     const claim = await claimDirectory(directory)
     try {
       return await openClaimed(directory, options, log, claim.release)
@@ -123,7 +127,7 @@ async function openClaimed(
       compactionSpace,
       backlog: new CompactionBacklog(database, options),
       reclaimIntervalMs: options.reclaimIntervalMs,
-      batchBytesMax: options.writeBufferBytes / 2,
+      batchBytesMax: Math.min(BATCH_BYTES_MAX, options.writeBufferBytes / 2),
       marked: first !== undefined,
       release
     })

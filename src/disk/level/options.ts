@@ -50,6 +50,11 @@ export interface LevelDiskOptions {
  */
 const BUFFERS_PER_DISK = 256
 const TABLES_PER_DISK = 512
+/**
+ * Beyond 8 MiB, a write buffer grows with the database, to 1/32 of its size at the start, but to at most 1/1024 of the
+ * disk and 64 MiB. That halves the compactions of a large database, and costs a small one no memory.
+ */
+const LARGE_BUFFER = { perDatabase: 32, perDisk: 1024, bytesMax: 64 * MIB } as const
 
 /**
  * An upper bound on the size of LevelDB's level 1 at the time when level 0 is compacted into it. The bound allows for
@@ -81,13 +86,16 @@ export const BALLAST_SHARE = 0.4
 /**
  * The default options, scaled down for a small disk.
  * @param capacityBytes the size of the file system
+ * @param databaseBytes the size of LevelDB's files
  */
-export function defaultLevelDiskOptions(capacityBytes: number): LevelDiskOptions {
+export function defaultLevelDiskOptions(capacityBytes: number, databaseBytes = 0): LevelDiskOptions {
+  const { perDatabase, perDisk, bytesMax } = LARGE_BUFFER
+  const largeBytes = Math.floor(Math.min(databaseBytes / perDatabase, capacityBytes / perDisk, bytesMax))
   const options = {
     cacheBytes: 8 * MIB,
-    writeBufferBytes: clamp(Math.floor(capacityBytes / BUFFERS_PER_DISK), MIB, 8 * MIB),
+    writeBufferBytes: Math.max(largeBytes, clamp(Math.floor(capacityBytes / BUFFERS_PER_DISK), MIB, 8 * MIB)),
     tableBytes: clamp(Math.floor(capacityBytes / TABLES_PER_DISK), MIB, 4 * MIB),
-    openFilesMax: 1000, // enough tables for 4 GB of data
+    openFilesMax: 50_000, // LevelDB's maximum. Only tables that exist take memory
     reserveBytes: 0,
     reclaimIntervalMs: 10_000
   }
@@ -104,16 +112,17 @@ const withinBudgets = (options: LevelDiskOptions, budgets: MemoryBudgets): Level
   ...options,
   cacheBytes: budgets.blockCacheBytes,
   writeBufferBytes: Math.min(options.writeBufferBytes, budgets.writeBufferBytes),
-  openFilesMax: budgets.openTablesMax
+  openFilesMax: Math.min(options.openFilesMax, budgets.openTablesMax)
 })
 
 /** Fills in the defaults and asserts the relations between the sizes. */
 export function toLevelDiskOptions(
   chosen: Partial<LevelDiskOptions>,
   capacityBytes: number,
-  budgets?: MemoryBudgets
+  budgets?: MemoryBudgets,
+  databaseBytes = 0
 ): LevelDiskOptions {
-  const defaults = defaultLevelDiskOptions(capacityBytes)
+  const defaults = defaultLevelDiskOptions(capacityBytes, databaseBytes)
   const options = { ...(budgets === undefined ? defaults : withinBudgets(defaults, budgets)), ...chosen }
   for (const [name, value] of Object.entries(options)) {
     assert(

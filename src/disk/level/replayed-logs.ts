@@ -19,11 +19,16 @@ const isLog = (file: string): boolean => file.endsWith('.log')
  * The space that LevelDB needs to open the database in a node's data directory. It includes the size of the logs, which
  * are only deleted after their contents are in tables.
  */
-export async function measureOpeningBytes(directory: string): Promise<number> {
+export const measureOpeningBytes = async (directory: string): Promise<number> =>
+  OPENING_BYTES + (await measureDatabaseBytes(directory, isLog))
+
+/** The size of LevelDB's files in a node's data directory, or of those whose names `counts` accepts. */
+export async function measureDatabaseBytes(directory: string, counts = (_name: string) => true): Promise<number> {
   const database = databaseDirectory(directory)
-  const logs = (await readdir(database).catch(() => [])).filter(isLog)
-  const sizes = await Promise.all(logs.map(async (name) => (await stat(join(database, name))).size))
-  return sizes.reduce((sum, size) => sum + size, OPENING_BYTES)
+  const names = (await readdir(database).catch(() => [])).filter(counts)
+  // Another process may have the database open, and delete a file.
+  const files = await Promise.all(names.map((name) => stat(join(database, name)).catch(() => undefined)))
+  return files.reduce((sum, file) => sum + (file?.size ?? 0), 0)
 }
 
 /**

@@ -8,8 +8,8 @@ export interface SegmentLogOptions {
    */
   readonly segmentBytes: number
   /**
-   * Values of at least this size stay in their segment, and the database stores only a reference. With a lower value,
-   * LevelDB rewrites fewer bytes, but more reads need a second access.
+   * Values of at least this size stay in their segment, even if they are not given in parts. Of a multipart value of
+   * this size, `peek` and `headsSuffice` return only the head.
    */
   readonly largeValueBytes: number
   /**

@@ -3,7 +3,7 @@ import { DiskError, RANGE_READS_BYTES_MAX } from '../../ports/index.js'
 import type { DiskEntry, KeyRange, RangeEntry, RangeRead, RangeResult } from '../../ports/index.js'
 import { attempt } from './errors.js'
 import type { FrozenMemtable } from './memtable.js'
-import { headOf, loadedSizeOf } from './reference.js'
+import { largeHeadOf, loadedSizeOf } from './reference.js'
 
 export type RangesDone = (outcome: readonly RangeResult[] | DiskError) => void
 
@@ -31,10 +31,12 @@ class MergedRangeRead {
   state: 'new' | 'begun' | 'limited' | 'exhausted' = 'new'
   readonly #read: RangeRead
   readonly #memtable: FrozenMemtable
+  readonly #largeValueBytes: number
   /** What the database has yet to read. */
   #rest: Pick<RangeRead, 'from' | 'to' | 'keys'>
 
-  constructor(read: RangeRead, memtable: FrozenMemtable) {
+  constructor(read: RangeRead, memtable: FrozenMemtable, largeValueBytes: number) {
+    this.#largeValueBytes = largeValueBytes
     this.#read = this.#rest = read
     this.#memtable = memtable
   }
@@ -64,7 +66,7 @@ class MergedRangeRead {
     this.state = isExhausted ? 'exhausted' : 'begun'
     const { keys } = this.#rest
     for (const stored of keys ? this.#mergeKeys(keys, entries, isExhausted) : this.#mergeRange(entries, isExhausted)) {
-      const head = this.#read.headsSuffice === true ? headOf(stored) : undefined
+      const head = this.#read.headsSuffice === true ? largeHeadOf(stored, this.#largeValueBytes) : undefined
       const entry: RangeEntry =
         head === undefined ? stored : { key: stored.key, value: head.head, isHead: true, restBytes: head.restBytes }
       this.sizeBytes += head === undefined ? loadedSizeOf(stored) : stored.key.length + entry.value.length
@@ -104,10 +106,11 @@ class MergedRangeRead {
 export function readMerged(
   reads: readonly RangeRead[],
   memtable: FrozenMemtable,
+  largeValueBytes: number,
   readDatabase: (reads: readonly RangeRead[], done: RangesDone) => void,
   done: RangesDone
 ): void {
-  const all = reads.map((read) => new MergedRangeRead(read, memtable))
+  const all = reads.map((read) => new MergedRangeRead(read, memtable, largeValueBytes))
   let totalBytes = 0
   const isOpen = ({ state }: MergedRangeRead): boolean =>
     state === 'begun' || (state === 'new' && totalBytes < RANGE_READS_BYTES_MAX)

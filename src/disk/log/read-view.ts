@@ -54,6 +54,7 @@ export class LogReadView implements ReadView {
   readonly #files: SegmentFiles
   readonly #memtable: FrozenMemtable
   readonly #readView: ReadView
+  readonly #largeValueBytes: number
   /** Releases this view's hold on the segment files. Undefined once the view is closed. */
   #releaseSegments: (() => void) | undefined
 
@@ -61,7 +62,14 @@ export class LogReadView implements ReadView {
    * Opens a snapshot of the database, and keeps the current segments from being freed until `close`.
    * @throws {DiskError}
    */
-  constructor(database: Disk, files: SegmentFiles, memtable: FrozenMemtable, segments: { hold(): () => void }) {
+  constructor(
+    database: Disk,
+    files: SegmentFiles,
+    memtable: FrozenMemtable,
+    segments: { hold(): () => void },
+    largeValueBytes: number
+  ) {
+    this.#largeValueBytes = largeValueBytes
     this.#database = database
     this.#files = files
     this.#memtable = memtable
@@ -117,6 +125,7 @@ export class LogReadView implements ReadView {
     readMerged(
       reads,
       this.#memtable,
+      this.#largeValueBytes,
       (next, callback) => {
         this.#database.readRanges(next, callback, this.#readView)
       },

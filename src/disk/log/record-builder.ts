@@ -86,7 +86,7 @@ export class RecordBuilder {
 
   #place(key: Uint8Array, bytes: Uint8Array): Extent {
     const isLarge = bytes.length >= this.#options.largeValueBytes
-    let at = isLarge ? this.#written.find(bytes) : undefined
+    let at = this.#written.find(bytes)
     if (at === undefined || !this.#segments.takesReferences(at.segment)) {
       at = { segment: this.#segments.end.segment, offset: this.#offset }
       this.extents.push(bytes)

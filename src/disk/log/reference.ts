@@ -87,10 +87,16 @@ function chunksOrBytes(stored: DiskEntry): Chunk[] {
  * A large value may be stored with its first bytes (its head) in LevelDB and the rest in a segment file. For such a
  * value, returns the head and the size of the rest. Otherwise undefined.
  */
-export function headOf(stored: DiskEntry): ValueHead | undefined {
+function headOf(stored: DiskEntry): ValueHead | undefined {
   if (!isReference(stored.value)) return undefined
   const [head, ...rest] = chunksOrBytes(stored)
   return head === undefined || isExtent(head) || rest.length === 0 ? undefined : { head, restBytes: sizeOf(rest) }
+}
+
+/** Like `headOf`, for a reader that needs no large values: a smaller one is cheap to load, and is often needed later. */
+export function largeHeadOf(stored: DiskEntry, bytesMin: number): ValueHead | undefined {
+  const head = headOf(stored)
+  return head !== undefined && head.restBytes >= bytesMin ? head : undefined
 }
 
 /**

@@ -20,7 +20,7 @@ import { attempt } from './errors.js'
 import { LostValueFinder } from './lost-value-finder.js'
 import type { SegmentLogOptions } from './options.js'
 import type { RangesDone } from './range-reads.js'
-import { headOf, isExtent, decodeChunks } from './reference.js'
+import { largeHeadOf, isExtent, decodeChunks } from './reference.js'
 import type { Extent, Position } from './reference.js'
 import { loadValue, LogReadView, getStoredValue } from './read-view.js'
 import { LogWriter } from './writer.js'
@@ -55,6 +55,7 @@ export interface SegmentLogParts {
 export class SegmentLog implements Disk {
   readonly batchBytesMax: number
   readonly #parts: SegmentLogParts
+  readonly #largeValueBytes: number
   readonly #writer: LogWriter
   readonly #cleaner: SegmentCleaner
   #listener: ((found: readonly Damage[]) => void) | undefined
@@ -70,6 +71,7 @@ export class SegmentLog implements Disk {
   constructor(parts: SegmentLogParts, options: SegmentLogOptions) {
     const { database, files, log, freshSalt } = parts
     this.#parts = parts
+    this.#largeValueBytes = options.largeValueBytes
     this.batchBytesMax = database.batchBytesMax
     this.#writer = new LogWriter(database, files, options, freshSalt, () => {
       this.#cleaner.onCheckpoint()
@@ -98,7 +100,7 @@ export class SegmentLog implements Disk {
 
   peek(key: Uint8Array): Uint8Array | ValueHead | undefined {
     const value = getStoredValue(this.#writer.memtable, this.#parts.database, key)
-    return value && (headOf({ key, value }) ?? loadValue(this.#parts.files, key, value))
+    return value && (largeHeadOf({ key, value }, this.#largeValueBytes) ?? loadValue(this.#parts.files, key, value))
   }
 
   write(operations: readonly DiskOperation[], done: DiskDone): void {
@@ -112,7 +114,13 @@ export class SegmentLog implements Disk {
   /** Opens a point-in-time view of the disk. @param range the only keys that will be read; default: all */
   readView(range?: KeyRange): LogReadView {
     const { memtable, segments } = this.#writer
-    return new LogReadView(this.#parts.database, this.#parts.files, memtable.freeze(range), segments)
+    return new LogReadView(
+      this.#parts.database,
+      this.#parts.files,
+      memtable.freeze(range),
+      segments,
+      this.#largeValueBytes
+    )
   }
 
   readRanges(reads: readonly RangeRead[], done: RangesDone, given?: ReadView): void {

@@ -9,7 +9,7 @@ import {
   splitValueRecord,
   isDataKey,
   isHole,
-  LARGE_VALUE_BYTES,
+  SEPARATE_STRING_BYTES,
   parseDataKey
 } from '../../core/disk-format/index.js'
 import { decodeSnapshotFrame, SNAPSHOT_NOT_VERIFIED } from '../../../protocols/snapshot/index.js'
@@ -429,7 +429,7 @@ export class SnapshotReceiver {
     // Copy the records out of a frame that has large values. The disk keeps keys and small values in memory until a
     // checkpoint, and accounts only for their size. As views of the frame, they would keep its large values in memory
     // too.
-    const hasLarge = frame.records.some(({ value }) => value.length >= LARGE_VALUE_BYTES)
+    const hasLarge = frame.records.some(({ value }) => value.length >= SEPARATE_STRING_BYTES)
     for (const { key, value } of hasLarge
       ? frame.records.map((record) => ({ key: toLongLivedBytes(record.key), value: toLongLivedBytes(record.value) }))
       : frame.records) {

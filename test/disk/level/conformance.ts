@@ -319,7 +319,7 @@ export function conformsToDisk(name: string, open: () => Promise<DiskUnderTest>)
       const keys = Array.from({ length: 3000 }, (_, index) => numbered('k', index))
       const kept = keys.slice(9, 2901)
       await write(disk, ...keys.map((key) => put(key, '')))
-      await clear(disk, { ...range('k', 'l'), only: (key) => !kept.includes(text(key)) })
+      await clear(disk, { ...range('k', 'l'), only: (key) => !kept.includes(text(key)!) })
       expect.equal(
         (await under.scan(ALL)).map(({ key }) => text(key)),
         kept

@@ -356,7 +356,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
         rmSync(format)
       },
       () => {
-        writeFileSync(format, '{ "format": 2 }\n')
+        writeFileSync(format, '{ "format": 1 }\n')
       }
     ]) {
       change()

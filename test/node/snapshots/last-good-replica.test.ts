@@ -362,10 +362,11 @@ suite('damage in a state that is transferred', ({ test }) => {
   const NEW_TEXT = { op: 'set', key: Buffer.from('text'), value: Buffer.alloc(100, 'new') } as const
 
   test('a recovery leaves out the programs that build on a transaction that it leaves out', async () => {
-    const { world, survivor } = await recovered('builds', async (world, master) => {
+    const { world, survivor } = await recovered('builds on', async (world, master) => {
       await transact(world, master, [needing('short'), NEW_TEXT], { database: 1 })
       await logAtOnce(world, master, ['append', 'text', '!'])
     })
+    expect.is(await run(world, survivor, 'type', 'short'), 'value_lost', 'with this seed, no repair comes in time')
     expect.is(await run(world, survivor, 'get', 'text'), OLD_TEXT)
   })
 

@@ -1,5 +1,5 @@
 import type { Bucket } from '../../../base/index.js'
-import { encodeValueRecord, LARGE_VALUE_BYTES, valueRecordParts } from '../../../core/disk-format/index.js'
+import { encodeValueRecord, isSeparateValue, valueRecordParts } from '../../../core/disk-format/index.js'
 import type { StoredValue, UnflushedWrite, WriteBuffer } from '../../../core/kv/index.js'
 import { MultipartPut } from '../../../ports/index.js'
 import type { DiskOperation } from '../../../ports/index.js'
@@ -28,7 +28,7 @@ export function encodeWrite(
 ): DiskOperation {
   const key = doubleBuffer.dataKey(bucket, record)
   if (value === undefined) return { kind: 'delete', key }
-  if (value.value.length >= LARGE_VALUE_BYTES) return new MultipartPut(key, valueRecordParts(key, value))
+  if (isSeparateValue(key, value)) return new MultipartPut(key, valueRecordParts(key, value))
   return { kind: 'put', key, value: encodeValueRecord(key, value) }
 }
 
