@@ -254,7 +254,7 @@ function dispatchDamage(parts: NodeParts, { key, reason }: Damage): void {
 export function dispatchCompletion(parts: NodeParts, completion: Completion, nowMs: number): void {
   switch (completion.kind) {
     case 'retired-range-cleared':
-      parts.replicas.retired.clearRanges(completion.partition, completion.rest)
+      parts.replicas.retired.clearRanges(completion.partition, completion.buckets, completion.at + 1)
       return
     case 'draft-range-cleared':
       parts.doubleBuffer.rangeCleared(completion.partition, completion.at)

@@ -1,8 +1,8 @@
-import type { PartitionId } from '../base/index.js'
+import type { BucketRange, PartitionId } from '../base/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { ApiCall } from './api-calls.js'
 import type { ResponseCallback, MultiGetRequest, MultiGetValue } from './node-api.js'
-import type { Damage, DiskError, DiskErrorCode, KeyRange, RangeResult } from './disk.js'
+import type { Damage, DiskError, DiskErrorCode, RangeResult } from './disk.js'
 import type { Requester } from './requester.js'
 import type { StoreCall } from './store-api.js'
 import type { TransportInput } from './transport.js'
@@ -56,7 +56,12 @@ export type Completion =
    * A replica was removed from its Raft group, and one range of its data is now deleted. The ranges in `rest` are still
    * to be deleted.
    */
-  | { readonly kind: 'retired-range-cleared'; readonly partition: PartitionId; readonly rest: readonly KeyRange[] }
+  | {
+      readonly kind: 'retired-range-cleared'
+      readonly partition: PartitionId
+      readonly buckets: BucketRange | undefined
+      readonly at: number
+    }
   /**
    * One range of obsolete data is deleted. It belonged to an abandoned snapshot, or to the old state that a complete
    * snapshot has replaced.

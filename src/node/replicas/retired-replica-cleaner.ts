@@ -1,7 +1,6 @@
 import type { BucketRange, LogIndex, PartitionId } from '../../base/index.js'
 import { encodeRetired, hardStateKey, logRange, retiredKey } from '../../core/disk-format/index.js'
 import type { HardState } from '../../../protocols/replication/index.js'
-import type { KeyRange } from '../../ports/index.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { PartitionBoot } from '../persistence/boot.js'
 import { emptyPartition } from '../persistence/boot.js'
@@ -105,12 +104,7 @@ export class RetiredReplicaCleaner {
 
   #clear(partition: PartitionId, buckets: BucketRange | undefined): void {
     if (buckets !== undefined) this.#buckets.claim(partition, buckets)
-    // The log's key range is cleared too: the log was already deleted record by record, but that misses any damaged
-    // records.
-    this.clearRanges(partition, [
-      logRange(partition),
-      ...clearedRanges(partition, buckets, this.#node.doubleBuffer.now)
-    ])
+    this.clearRanges(partition, buckets, 0)
   }
 
   /**
@@ -136,10 +130,14 @@ export class RetiredReplicaCleaner {
   }
 
   /**
-   * Deletes the first of these ranges. When that is done, the node calls this method again with the rest. After a
-   * crash, all ranges can safely be deleted again, because no new replica uses them before the last one is deleted.
+   * Deletes the range with the index `at` among those of a replica. When that is done, the node calls this method again
+   * for the next. After a crash, all ranges can safely be deleted again, because no new replica uses them before the
+   * last one is deleted.
    */
-  clearRanges(partition: PartitionId, [range, ...rest]: readonly KeyRange[]): void {
+  clearRanges(partition: PartitionId, buckets: BucketRange | undefined, at: number): void {
+    // The log's key range is cleared too: the log was already deleted record by record, but that misses any damaged
+    // records.
+    const range = [logRange(partition), ...clearedRanges(partition, buckets, this.#node.doubleBuffer.now)][at]
     if (range === undefined) {
       this.#onCleared(partition)
       return
@@ -148,7 +146,7 @@ export class RetiredReplicaCleaner {
     effects.emit({
       kind: 'clear-range',
       range,
-      completion: { kind: 'retired-range-cleared', partition, rest },
+      completion: { kind: 'retired-range-cleared', partition, buckets, at },
       isAwaited: () => this.#isPlacedHere(partition)
     })
   }

@@ -426,7 +426,7 @@ suite('a scan', ({ test }) => {
           responses.push(response)
         }
       )
-    await world.run(20)
+    await world.run(220) // the index has been read, and the lookups have begun
     await transact(world, 'a', [{ op: 'delete', key: bytes('k0001') }])
     await world.until(() => responses.length > 0, 5000)
     const [page] = responses
@@ -455,7 +455,7 @@ suite('a scan', ({ test }) => {
     }
     const reads = watchReads(world)
     expect.equal((await pages(world, {})).flat(), keys)
-    expect.ok(reads.calls <= 16, `${reads.calls} reads of up to 8 MiB for 64 MiB`)
+    expect.ok(reads.calls <= 2 * 16, `${reads.calls} reads of the index and of up to 8 MiB, for 64 MiB`)
   })
 
   test('that is repeated comes from memory, and shows every write, expiry and clear since', async () => {

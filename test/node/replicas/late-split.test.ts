@@ -24,12 +24,12 @@ function splitOn(self: MemberId, isDeleted = true): KeysBoot[] | undefined {
   const commit = { put() {}, afterUrgentFlush() {} } as unknown as GroupCommit
   const buckets = new BucketOwnerTable()
   const retired = new RetiredReplicaCleaner(
-    fakeContext({ commit, events: fake({ replicasMayStart() {} }) }),
+    fakeContext({ commit, doubleBuffer: fake({ now: [] }), events: fake({ replicasMayStart() {} }) }),
     buckets,
     () => false
   )
   retired.retire(RIGHT.id, toLogIndex(17), { term: toTerm(4), vote: undefined, commitIndex: toLogIndex(0) }, undefined)
-  if (isDeleted) retired.clearRanges(RIGHT.id, [])
+  if (isDeleted) retired.clearRanges(RIGHT.id, undefined, Infinity)
   const started: KeysBoot[] = []
   const replicas = fake<ReplicaRegistry>({
     map: MAP,

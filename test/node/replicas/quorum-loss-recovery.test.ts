@@ -83,7 +83,8 @@ class ReplicaSetFixture {
         commit.complete(error)
       },
       completed: (done) => {
-        if (done.kind === 'retired-range-cleared') this.replicas.retired.clearRanges(done.partition, done.rest)
+        if (done.kind === 'retired-range-cleared')
+          this.replicas.retired.clearRanges(done.partition, done.buckets, done.at + 1)
       }
     })
     const commit: GroupCommit = new GroupCommit(

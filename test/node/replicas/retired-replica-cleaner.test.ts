@@ -12,7 +12,7 @@ const clearingAtOnce = (retired: () => RetiredReplicaCleaner, cleared: KeyRange[
   emit(effect) {
     if (effect.kind !== 'clear-range' || effect.completion.kind !== 'retired-range-cleared') return
     cleared.push(effect.range)
-    retired().clearRanges(effect.completion.partition, effect.completion.rest)
+    retired().clearRanges(effect.completion.partition, effect.completion.buckets, effect.completion.at + 1)
   }
 })
 
