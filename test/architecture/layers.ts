@@ -53,6 +53,7 @@ const LIBP2P = [
 const POLYFILL = 'src/runtime/polyfill.ts'
 const VERSION = 'src/runtime/version.ts'
 const DURABLE_FILE = 'src/runtime/durable-file.ts'
+const DESCRIPTORS = 'src/runtime/descriptors.ts'
 
 /** The file with the part of `client/database` that the package's entry points export. */
 const LIBRARY_EXPORTS = 'src/client/database/public.ts'
@@ -126,7 +127,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
     ...adapter,
     modules: [...adapter.modules, 'disk/log'],
     packages: ['node:', 'level', 'classic-level'],
-    files: [DURABLE_FILE]
+    files: [DURABLE_FILE, DESCRIPTORS]
   },
   'disk/memory': { modules: ['ports', 'disk/level'], packages: ['node:timers/promises', 'sorted-btree'], pure: false },
   'net/transport': {

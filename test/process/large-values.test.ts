@@ -57,42 +57,43 @@ suite('large values in a real node', ({ test }) => {
     await node.kill()
   })
 
-  test('are never served if they are damaged, but can be listed, replaced and deleted, also under a watch', async () => {
-    const directory = temporaryDirectory()
-    const value = randomBytes(4096).toString('hex')
-    const start = (): NodeProcess => new NodeProcess(standaloneFlags(directory))
-    let node = start()
-    let { http } = await node.ready()
-    for (const key of ['{t}a', '{t}b']) await setKey(http, key, value)
-    await setKey(http, '{t}c', 'intact') // the Raft log still has all three entries
-    node.signal('SIGTERM')
-    await node.exited
-    const path = join(directory, 'log', '0000000001.segment')
-    writeFileSync(path, readFileSync(path, 'latin1').replaceAll(value, `x${value.slice(1)}`), 'latin1')
+  for (const sizeBytes of [300, 8192])
+    test(`of ${sizeBytes} bytes are never served if they are damaged, but can be listed, replaced and deleted, also under a watch`, async () => {
+      const directory = temporaryDirectory()
+      const value = randomBytes(sizeBytes / 2).toString('hex')
+      const start = (): NodeProcess => new NodeProcess(standaloneFlags(directory))
+      let node = start()
+      let { http } = await node.ready()
+      for (const key of ['{t}a', '{t}b']) await setKey(http, key, value)
+      await setKey(http, '{t}c', 'intact') // the Raft log still has all three entries
+      node.signal('SIGTERM')
+      await node.exited
+      const path = join(directory, 'log', '0000000001.segment')
+      writeFileSync(path, readFileSync(path, 'latin1').replaceAll(value, `x${value.slice(1)}`), 'latin1')
 
-    node = start()
-    ;({ http } = await node.ready())
-    expect.match((await getKey(http, '{t}a')).body, 'is damaged')
-    expect.match(
-      (
-        await sendHttp(
-          http,
-          'POST',
-          '/v1/batch',
-          JSON.stringify({ operations: [{ op: 'expire', key: '{t}a', ttl: 600 }] })
-        )
-      ).body,
-      'is damaged'
-    )
-    expect.match((await sendHttp(http, 'GET', '/v1/kv?values=false')).body, /"keys".*\{t\}a.*\{t\}b.*\{t\}c/)
-    const watch = await fetch(`${http}/v1/watch`)
-    expect.is((await sendHttp(http, 'POST', '/set', 'key={t}a&value=new&ttl=600')).status, 200)
-    await sendHttp(http, 'DELETE', `/v1/kv/${encodeURIComponent('{t}b')}`)
-    expect.equal(
-      [watch.status, (await getKey(http, '{t}a')).body, (await getKey(http, '{t}b')).status],
-      [200, 'new', 404]
-    )
-    await watch.body?.cancel()
-    await node.kill()
-  })
+      node = start()
+      ;({ http } = await node.ready())
+      expect.match((await getKey(http, '{t}a')).body, 'is damaged')
+      expect.match(
+        (
+          await sendHttp(
+            http,
+            'POST',
+            '/v1/batch',
+            JSON.stringify({ operations: [{ op: 'expire', key: '{t}a', ttl: 600 }] })
+          )
+        ).body,
+        'is damaged'
+      )
+      expect.match((await sendHttp(http, 'GET', '/v1/kv?values=false')).body, /"keys".*\{t\}a.*\{t\}b.*\{t\}c/)
+      const watch = await fetch(`${http}/v1/watch`)
+      expect.is((await sendHttp(http, 'POST', '/set', 'key={t}a&value=new&ttl=600')).status, 200)
+      await sendHttp(http, 'DELETE', `/v1/kv/${encodeURIComponent('{t}b')}`)
+      expect.equal(
+        [watch.status, (await getKey(http, '{t}a')).body, (await getKey(http, '{t}b')).status],
+        [200, 'new', 404]
+      )
+      await watch.body?.cancel()
+      await node.kill()
+    })
 })

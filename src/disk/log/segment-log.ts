@@ -1,5 +1,5 @@
 import type { Logger } from '../../base/index.js'
-import { DiskError } from '../../ports/index.js'
+import { DamageError, DiskError } from '../../ports/index.js'
 import type {
   ClearedRange,
   Damage,
@@ -100,7 +100,13 @@ export class SegmentLog implements Disk {
 
   peek(key: Uint8Array): Uint8Array | ValueHead | undefined {
     const value = getStoredValue(this.#writer.memtable, this.#parts.database, key)
-    return value && (largeHeadOf({ key, value }, this.#largeValueBytes) ?? loadValue(this.#parts.files, key, value))
+    if (value === undefined) return undefined
+    const found =
+      largeHeadOf({ key, value }, this.#largeValueBytes) ?? attempt(() => loadValue(this.#parts.files, key, value))
+    if (!(found instanceof DiskError)) return found
+    // A value whose bytes are lost can still be replaced.
+    if (found instanceof DamageError && found.damage.head !== undefined) return found.damage.head
+    throw found
   }
 
   write(operations: readonly DiskOperation[], done: DiskDone): void {
