@@ -1,19 +1,20 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import {
   checkAmount,
+  checkBoolean,
   checkChoice,
   checkDatabase,
-  checkBoolean,
   checkFunction,
+  checkInteger,
   checkKey,
   checkList,
   checkNotUndefined,
   checkOptions,
   checkPair,
   checkPrefix,
-  checkInteger,
-  parseExpiry,
   invalidArgument,
+  mustBe,
+  parseExpiry,
   parseRequestOptions,
   parseTtl
 } from './arguments.js'
@@ -54,10 +55,12 @@ import type {
   CallOptions,
   CommandArgument,
   Entry,
+  EntryPage,
   ExpiryOptions,
   FenceOptions,
   KeyInput,
   ListOptions,
+  PageOptions,
   ReadOptions,
   Reply,
   SetExpiryOptions,
@@ -74,7 +77,10 @@ const READ = [...CALL, 'consistency'] as const
 const WRITE = [...CALL, 'fence', 'ifAbsent', 'ifRevision'] as const
 const EXPIRY = ['ttl', 'expiresAt'] as const
 const EXPIRING_WRITE = [...WRITE, ...EXPIRY] as const
-const LIST = [...READ, 'prefix', 'gt', 'gte', 'lt', 'lte', 'reverse', 'limit', 'order', 'onLost'] as const
+const RANGE = [...READ, 'prefix', 'gt', 'gte', 'lt', 'lte', 'reverse', 'limit', 'onLost'] as const
+const LIST = [...RANGE, 'order'] as const
+const PAGE = [...RANGE, 'cursor'] as const
+const PAGE_LIMIT_MAX = 10_000
 
 /** The maximum number of keys in flight for `getMany`, `setMany` and `deleteMany`. */
 const BATCH_KEY_COUNT = 1000
@@ -205,7 +211,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   }
 
   /**
-   * Sets a key to a value of up to 1 MiB. Once this resolves, the write is on the disks of a majority of its replicas.
+   * Sets a key to a value of up to 8 MiB. Once this resolves, the write is on the disks of a majority of its replicas.
    * @returns the key's new revision
    * @throws {GoKeyDbError} `condition_failed` if `ifAbsent` or `ifRevision` does not hold; `lock_lost` if `fence` is no
    * longer held
@@ -439,12 +445,40 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     for await (const page of this.#pages(options, false)) for (const { key } of page) yield this.#view.decodeKey(key)
   }
 
-  /** The number of keys in this database. A key counts for at most 2 s after it has expired. */
-  count(options?: CallOptions): Promise<number> {
+  /**
+   * One page of `list`, with a cursor for the next one.
+   * @throws {GoKeyDbError} `invalid_argument` if `cursor` is not that of a page
+   */
+  page(options?: PageOptions): Promise<EntryPage<Value, Key>> {
+    return this.#call(async () => {
+      const { cursor, limit = 100, ...range } = checkOptions(options, PAGE)
+      checkInteger('options.limit', limit, 1, PAGE_LIMIT_MAX)
+      const found: StoredEntry[] = []
+      // One more key shows whether another page follows.
+      for await (const part of this.#pages({ ...range, limit: limit + 1 }, true, parseCursor(cursor)))
+        found.push(...part)
+      const entries: Array<Entry<Value, Key>> = []
+      for (const stored of found.slice(0, limit)) entries.push(await decodeEntry(this.#view, stored))
+      return { entries, cursor: found.length > limit ? cursorAfter(found[limit - 1]!.key) : undefined }
+    })
+  }
+
+  /**
+   * The number of keys in this database, which takes no time; a key counts for at most 2 s after it has expired. With a
+   * prefix, the keys that `keys` would list are counted, in a time proportional to their number.
+   * @throws {GoKeyDbError} `invalid_argument` if `prefix` is given as empty or undefined
+   */
+  count(options?: CallOptions & { readonly prefix?: KeyInput }): Promise<number> {
     const { handle, database } = this.#view
-    return this.#call(() => {
-      const checked = parseRequestOptions(checkOptions(options, CALL))
-      return handle.request(checked, 'unchanged', () => handle.backend.count(database, checked))
+    return this.#call(async () => {
+      const given = checkOptions(options, [...CALL, 'prefix'])
+      const checked = parseRequestOptions(given)
+      if (!('prefix' in given))
+        return await handle.request(checked, 'unchanged', () => handle.backend.count(database, checked))
+      let count = 0
+      const prefix = checkKey('options.prefix', given.prefix)
+      for await (const page of this.#pages({ ...given, prefix, order: 'any' }, false)) count += page.length
+      return count
     })
   }
 
@@ -471,7 +505,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   }
 
   /**
-   * Sends a message of up to 1 MiB to the present subscribers of a channel, on all nodes. It is not stored. Messages
+   * Sends a message of up to 8 MiB to the present subscribers of a channel, on all nodes. It is not stored. Messages
    * keep the order of the calls, also if you do not await them. Channels belong to no database.
    * @returns how many subscriptions have matched
    * @throws {GoKeyDbError} with the outcome `unknown` if it may have been delivered. It is then not sent again
@@ -686,10 +720,20 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     }
   }
 
-  #pages(options: ListOptions | undefined, withValues: boolean): AsyncGenerator<readonly StoredEntry[], void> {
+  /** @param after a key at which an earlier page ended */
+  #pages(
+    options: ListOptions | undefined,
+    withValues: boolean,
+    after?: Bytes
+  ): AsyncGenerator<readonly StoredEntry[], void> {
     const { handle, database } = this.#view
     const given = checkOptions(options, LIST)
-    const [lower, upper] = [parseBound(given, 'gte', 'gt'), parseBound(given, 'lte', 'lt')]
+    const reverse = checkBoolean('options.reverse', given.reverse)
+    let [lower, upper] = [parseBound(given, 'gte', 'gt'), parseBound(given, 'lte', 'lt')]
+    if (after !== undefined && reverse && (upper === undefined || compareBytes(after, upper.key) <= 0))
+      upper = { key: after, isIncluded: false }
+    if (after !== undefined && !reverse && (lower === undefined || compareBytes(after, lower.key) >= 0))
+      lower = { key: after, isIncluded: false }
     const limit =
       given.limit === undefined || given.limit === Infinity ? Infinity : checkInteger('options.limit', given.limit, 0)
     if (given.onLost !== undefined) checkFunction('options.onLost', given.onLost)
@@ -699,7 +743,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
         prefix: given.prefix === undefined ? undefined : checkPrefix('options.prefix', given.prefix),
         lower,
         upper,
-        reverse: checkBoolean('options.reverse', given.reverse),
+        reverse,
         order: checkChoice('options.order', given.order, ['bytes', 'any']) ?? 'bytes',
         withValues,
         skipsCollections: withValues,
@@ -723,6 +767,17 @@ const parseReadOptions = (options: ReadOptions | undefined): RequestOptions =>
 
 const checkKeys = (keys: Iterable<KeyInput>): Bytes[] =>
   checkList('keys', keys).map((key, index) => checkKey(`keys[${index}]`, key))
+
+/** A page's cursor is its last key, in hexadecimal. */
+const cursorAfter = (key: Bytes): string =>
+  Array.from(bytesOf(key), (byte) => byte.toString(16).padStart(2, '0')).join('')
+
+function parseCursor(given: unknown): Bytes | undefined {
+  if (given === undefined) return undefined
+  if (typeof given !== 'string' || !/^(?:[0-9a-f]{2}){1,1024}$/.test(given))
+    throw mustBe('options.cursor', 'the cursor of the page before, unchanged', given)
+  return Uint8Array.from(given.match(/../g)!, (pair) => Number.parseInt(pair, 16))
+}
 
 function parseBound(given: ListOptions, included: 'gte' | 'lte', excluded: 'gt' | 'lt'): Bound | undefined {
   if (given[included] !== undefined && given[excluded] !== undefined)

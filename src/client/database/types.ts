@@ -92,8 +92,8 @@ export interface ListOptions extends ReadOptions {
   /** The maximum number of keys. Default: no limit. */
   readonly limit?: number | undefined
   /**
-   * The order of the keys: `bytes` sorts them by their bytes. `any` returns them unordered, and is much faster in
-   * database 0. Default: `bytes`.
+   * The order of the keys: `bytes` sorts them by their bytes. `any` returns them unordered, and is faster for
+   * many keys of database 0. Default: `bytes`.
    */
   readonly order?: 'bytes' | 'any' | undefined
   /**
@@ -102,6 +102,21 @@ export interface ListOptions extends ReadOptions {
    * as usual.
    */
   readonly onLost?: ((error: GoKeyDbError) => void) | undefined
+}
+
+/** Which page to read. */
+export interface PageOptions extends Omit<ListOptions, 'limit' | 'order'> {
+  /** The most entries of the page, from 1 to 10,000. Default: 100. */
+  readonly limit?: number | undefined
+  /** The `cursor` of the page before. Whatever it is, the page stays within the prefix and the bounds. */
+  readonly cursor?: string | undefined
+}
+
+/** One page of entries, in the order of their keys. */
+export interface EntryPage<Value = string, Key = string> {
+  readonly entries: Array<Entry<Value, Key>>
+  /** Requests the next page; undefined on the last one. It is safe in URLs, never expires, and reveals the last key. */
+  readonly cursor: string | undefined
 }
 
 /**
@@ -152,7 +167,7 @@ export type WatchEvent<Value = string, Key = string> = {
 } &
   /**
    * The key was written. `previous` is its old value, if the watch has the `previous` option. Old values are omitted if
-   * damaged, or once they exceed 3 MiB in one event.
+   * damaged, or once they exceed 8 MiB in one event.
    */
   (
     | (Entry<Value, Key> & { readonly type: 'set'; readonly previous: Value | undefined })
@@ -218,12 +233,16 @@ export interface RangeOptions extends CallOptions {
   readonly limit?: number | undefined
 }
 
-/** A range of scores, with both ends included. */
+/** A range of scores. */
 export interface ScoreRangeOptions extends CallOptions {
-  /** Default: -Infinity. */
+  /** The lowest score, included. Default: -Infinity. */
   readonly min?: number | undefined
-  /** Default: Infinity. */
+  /** The highest score, included. Default: Infinity. */
   readonly max?: number | undefined
+  /** Only scores above this one. Cannot be combined with `min`. */
+  readonly gt?: number | undefined
+  /** Only scores below this one. Cannot be combined with `max`. */
+  readonly lt?: number | undefined
 }
 
 /** An element of a sorted set. */

@@ -66,6 +66,9 @@ export const COLLECTION_CASES: Readonly<Record<string, (db: Database) => Promise
     )
     equal(await take(board.entries({ reverse: true, limit: 1 })), [{ member: 'bob', score: 1e21 }])
     equal(await take(board.entries({ max: 2, offset: 1 })), [{ member: 'ada', score: 1.5 }])
+    equal([await board.count({ gt: 1.5 }), await board.count({ gt: -Infinity, lt: 1e21 })], [1, 1])
+    equal(await take(board.entries({ lt: 1e21, reverse: true, limit: 1 })), [{ member: 'ada', score: 1.5 }])
+    await rejects(board.count({ min: 0, gt: 0 }), 'invalid_argument', /exclude each other/)
     await rejects(board.set('ada', NaN), 'invalid_argument', /score/)
     equal([await board.delete('ada'), await board.delete('ada')], [true, false])
   },

@@ -1,4 +1,4 @@
-import { checkBoolean, checkOptions, checkPair, checkValue, mustBe } from '../arguments.js'
+import { checkBoolean, checkOptions, checkPair, checkValue, invalidArgument, mustBe } from '../arguments.js'
 import { compareBytes } from '../bytes.js'
 import type { Bytes } from '../bytes.js'
 import { asPairs, decodeDouble, encodeDouble } from '../commands.js'
@@ -11,9 +11,20 @@ function checkScore(name: string, given: unknown): string {
   return encodeDouble(given)
 }
 
-const parseScores = ({ min = -Infinity, max = Infinity }: ScoreRangeOptions): [string, string] => [
-  checkScore('options.min', min),
-  checkScore('options.max', max)
+const SCORE_OPTIONS = ['min', 'max', 'gt', 'lt'] as const
+
+/** One end of a range of scores, as Redis takes it. */
+function parseEnd(given: ScoreRangeOptions, included: 'min' | 'max', excluded: 'gt' | 'lt', open: number): string {
+  if (given[excluded] === undefined)
+    return checkScore(`options.${included}`, given[included] === undefined ? open : given[included])
+  if (given[included] !== undefined)
+    throw invalidArgument(`options.${included}`, `and options.${excluded} exclude each other`)
+  return `(${checkScore(`options.${excluded}`, given[excluded])}`
+}
+
+const parseScores = (given: ScoreRangeOptions): [string, string] => [
+  parseEnd(given, 'min', 'gt', -Infinity),
+  parseEnd(given, 'max', 'lt', Infinity)
 ]
 
 /**
@@ -49,8 +60,8 @@ export class SortedSet<Key = string, InTransaction extends boolean = false> {
 
   /** The number of members, or of those in a range of scores. */
   async count(options?: ScoreRangeOptions): Promise<number> {
-    const { min, max, signal, timeout } = checkOptions(options, ['min', 'max', 'signal', 'timeout'])
-    return await this.#collection.read(() => ['ZCOUNT', ...parseScores({ min, max })], Number, { signal, timeout })
+    const { signal, timeout, ...range } = checkOptions(options, [...SCORE_OPTIONS, 'signal', 'timeout'])
+    return await this.#collection.read(() => ['ZCOUNT', ...parseScores(range)], Number, { signal, timeout })
   }
 
   /** Adds a member, or changes its score. @returns whether it is new */
@@ -86,11 +97,11 @@ export class SortedSet<Key = string, InTransaction extends boolean = false> {
    * read page by page. A member whose score stays the same comes exactly once, also if the loop deletes members.
    */
   async *entries(options?: RangeOptions & ScoreRangeOptions): AsyncGenerator<ScoredMember<Key>, void> {
-    const given = checkOptions(options, [...RANGE_OPTIONS, 'min', 'max'])
+    const given = checkOptions(options, [...RANGE_OPTIONS, ...SCORE_OPTIONS])
     const { isReverse, callOptions, ...range } = parseRange(given)
     const [min, max] = parseScores(given)
     const [name, start, end] = isReverse ? ['ZREVRANGEBYSCORE', max, min] : ['ZRANGEBYSCORE', min, max]
-    const page = { count: Math.min(PAGE_ELEMENT_COUNT, range.limit) }
+    const page = { count: Math.min(PAGE_ELEMENT_COUNT, range.limit), countMin: 2 } // pages overlap by one member
     let { offset, limit } = range
     let last: ScoredMember<Bytes> | undefined
     const isNew = ({ member, score }: ScoredMember<Bytes>): boolean =>
