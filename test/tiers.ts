@@ -53,6 +53,7 @@ const SLOW: readonly string[] = [
   'process/building-page.',
   'process/command-line.',
   'process/memory-limit.',
+  'process/largest-values.',
   'core/replication/chaos.',
   'protocols/fuzz.',
   'net/transport/robustness.',

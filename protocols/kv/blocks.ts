@@ -17,7 +17,7 @@ export const BLOCK_KEY_COUNT_MAX = 1024
 /** The maximum bytes of the encoded keys and values in one block. A block with a single key may be larger. */
 export const BLOCK_SIZE_BYTES_MAX = 512 * 1024
 /** Limits of one `POST /v1/blocks` request: the bytes of its body, and the number of blocks in it. */
-export const BLOCKS_BODY_BYTES_MAX = 4 * 1024 * 1024
+export const BLOCKS_BODY_BYTES_MAX = 10 * 1024 * 1024
 export const BLOCKS_COUNT_MAX = 1024
 /** Bytes of the header of each block in the body of `POST /v1/blocks`. */
 export const BLOCK_HEADER_BYTES = 19

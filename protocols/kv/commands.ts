@@ -20,7 +20,7 @@ import { resultSizeGuess } from './result-codec.js'
 import type { StoreResult } from './transaction.js'
 
 /**
- * A plain set or delete in database 0, without checks or expiry. Keys are 1–1024 bytes of UTF-8, values 0–1 MiB of any
+ * A plain set or delete in database 0, without checks or expiry. Keys are 1–1024 bytes of UTF-8, values 0–8 MiB of any
  * bytes.
  */
 export type WriteOperation =

@@ -21,7 +21,7 @@ function notEmpty(key: Uint8Array): Uint8Array {
 }
 
 export function writeValue(writer: Writer, field: number, value: Uint8Array): void {
-  assert(value.length <= VALUE_SIZE_BYTES_MAX, 'a value must have at most 1 MiB')
+  assert(value.length <= VALUE_SIZE_BYTES_MAX, 'a value must have at most 8 MiB')
   writer.bytes(field, value)
 }
 

@@ -11,13 +11,13 @@ const MIB = 1024 * 1024
 /** Maximum bytes of a key. The minimum is 1. */
 export const KEY_SIZE_BYTES_MAX = 1024
 /** Maximum bytes of a value, which may be empty. */
-export const VALUE_SIZE_BYTES_MAX = MIB
+export const VALUE_SIZE_BYTES_MAX = 8 * MIB
 
 /**
  * Maximum bytes of a frame: enough for the largest batch of Redis commands, or for the watch event of one command or
  * `MULTI`, including the keys' previous values.
  */
-export const KV_FRAME_SIZE_BYTES_MAX = 13 * MIB
+export const KV_FRAME_SIZE_BYTES_MAX = 18 * MIB
 /**
  * Messages with more bytes than this in total are divided into several frames. A frame of this size is sent efficiently
  * (`docs/internals/measurements.md`, "Message batching"), and decoded in a few ms.
@@ -45,7 +45,7 @@ export const RECORD_KEY_SIZE_BYTES_MAX = KEY_SIZE_BYTES_MAX + 16
  * Maximum bytes of a stored record, including its header. A record holds a value, or a transaction's result that is
  * kept for retries.
  */
-export const RECORD_SIZE_BYTES_MAX = 2 * MIB
+export const RECORD_SIZE_BYTES_MAX = VALUE_SIZE_BYTES_MAX + 64 * 1024
 /** The most records in one repair request. The receiver reads them without yielding. */
 export const REPAIR_RECORD_COUNT_MAX = 128
 /** Upper bound of the bytes of one command in a log entry, without its key and value. */
@@ -61,18 +61,18 @@ export const DATABASE_MAX = 0xffff
 /** A transaction has at most this many operations, and at most as many checks. */
 export const TRANSACTION_OPERATION_COUNT_MAX = 128
 /** Maximum bytes of the keys and values in one transaction, and of the values in its result. */
-export const TRANSACTION_SIZE_BYTES_MAX = 4 * MIB
+export const TRANSACTION_SIZE_BYTES_MAX = VALUE_SIZE_BYTES_MAX + 64 * 1024
 /**
- * Maximum bytes of one step, and also of its logged changes plus its output. Enough for eight values of 1 MiB, with 64
- * KiB for their keys and encoding.
+ * Maximum bytes of one step, and also of its logged changes. Enough for the largest value, with 64 KiB for keys and
+ * encoding.
  */
-export const STEP_SIZE_BYTES_MAX = 8 * MIB + 64 * 1024
+export const STEP_SIZE_BYTES_MAX = VALUE_SIZE_BYTES_MAX + 64 * 1024
 /** Maximum bytes of a program, including the source of its Lua scripts. */
-export const PROGRAM_SIZE_BYTES_MAX = 11 * MIB
+export const PROGRAM_SIZE_BYTES_MAX = 17 * MIB
 /** Maximum bytes of the output of one Redis command or `MULTI`: its reply plus the messages that it publishes. */
-export const STEP_OUTPUT_BYTES_MAX = { read: STEP_SIZE_BYTES_MAX, write: STEP_SIZE_BYTES_MAX } as const
+export const STEP_OUTPUT_BYTES_MAX = STEP_SIZE_BYTES_MAX
 /** Maximum bytes of one stored element of a collection, such as a hash field with its value, or a stream entry. */
-export const TREE_RECORD_SIZE_BYTES_MAX = MIB + 32 * 1024
+export const TREE_RECORD_SIZE_BYTES_MAX = VALUE_SIZE_BYTES_MAX + 32 * 1024
 export const TREE_ID_SIZE_BYTES_MAX = 10
 /** The most records that the transaction coordinator fetches in one request. The participant reads them in one turn. */
 export const FETCH_RECORD_COUNT_MAX = 4096

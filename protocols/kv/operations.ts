@@ -51,7 +51,7 @@ export type OperationResult =
 
 /** The fields that an operation has besides its key. */
 export interface OperationFields {
-  /** Set if the operation takes a value: 0 to 1 MiB of any bytes. */
+  /** Set if the operation takes a value: 0 to 8 MiB of any bytes. */
   readonly value?: 'required'
   /** Set if the operation has the parameter `by`: an amount to add, as a signed 64-bit integer. */
   readonly by?: 'required'

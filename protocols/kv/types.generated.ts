@@ -1010,7 +1010,7 @@ export interface ValueResponse {
   readonly revision: Revision
   /** how many ms old the value may be at most; 2^53 - 1: unknown */
   readonly ageMsMax: number
-  /** at most 1 MiB */
+  /** at most 8 MiB */
   readonly value: Uint8Array
   /** absent: the key does not expire */
   readonly expiresAtMs?: number

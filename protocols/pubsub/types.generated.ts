@@ -46,7 +46,7 @@ export interface Gap {
 export type LinkItem = ChannelPublication | ShardPublication | TopicChange | GuestChange | TableEnd | Gap
 
 /**
- * One frame of a link between two nodes, at most 1 MiB + 128 KiB. It confirms items, and may carry a batch of them.
+ * One frame of a link between two nodes, at most 8 MiB + 128 KiB. It confirms items, and may carry a batch of them.
  */
 export interface PubSubFrame {
   /** Identifies the sender's end of the link. An end that is created later has a higher number. */

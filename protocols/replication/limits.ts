@@ -10,15 +10,15 @@ export const URGENT_REPLICATION_PROTOCOL = '/gokeydb/replication-urgent/1.0.0'
 
 /**
  * Payload bytes of one log entry. A leader stops adding to an entry once it has 512 KiB, but the last Redis command or
- * `MULTI` that it adds may take 8 MiB.
+ * `MULTI` that it adds may take 16 MiB, for its changes and its reply.
  */
-export const LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX = 9 * MIB
+export const LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX = 17 * MIB
 
 /**
  * Payload bytes of all entries of one append. A leader sends at most 512 KiB (`appendBytesMax`), or one larger entry of
- * up to 9 MiB. The limit leaves room for a later version that sends more at once.
+ * up to 17 MiB. The limit leaves room for a later version that sends more at once.
  */
-export const APPEND_PAYLOADS_SIZE_BYTES_MAX = 10 * MIB
+export const APPEND_PAYLOADS_SIZE_BYTES_MAX = 18 * MIB
 
 /** Maximum number of entries in one append. That many entries take about 8 MiB of memory once they are decoded. */
 export const APPEND_ENTRY_COUNT_MAX = 65_536
@@ -27,10 +27,10 @@ export const APPEND_ENTRY_COUNT_MAX = 65_536
 export const LOG_ENTRY_OVERHEAD_SIZE_BYTES_MAX = 21
 
 /**
- * Bytes of a frame. The largest append needs 11.3 MiB: 10 MiB of payloads, and 1.3 MiB for the other bytes of its
+ * Bytes of a frame. The largest append needs 19.3 MiB: 18 MiB of payloads, and 1.3 MiB for the other bytes of its
  * 65,536 entries.
  */
-export const REPLICATION_FRAME_SIZE_BYTES_MAX = 12 * MIB
+export const REPLICATION_FRAME_SIZE_BYTES_MAX = 20 * MIB
 
 /**
  * If the messages to be sent add up to more bytes than this, they are spread over several frames. A frame of this size

@@ -202,6 +202,7 @@ function buildRedisOptions(
     ...options,
     commandsMax: budgets.requestsMax >> 1,
     commandsBytesMax: budgets.bodiesBytesMax,
-    repliesBytesMax: budgets.responsesBytesMax
+    repliesBytesMax: budgets.responsesBytesMax,
+    messagesBytesMax: budgets.messagesBytesMax
   }
 }

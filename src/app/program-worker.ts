@@ -30,6 +30,6 @@ parentPort!.on('message', (job: ProgramJob) => {
     if (performance.now() > deadlineMs) throw timeExceeded(data)
     if (measureMemory() > data.bytesMax) throw memoryExceeded(data)
   }
-  const result = runJob(job, serve, { bucketOf, tagOf, scripts, checkLimits })
+  const result = runJob(job, serve, { bucketOf, tagOf, scripts, checkLimits, memoryBytesMax: data.bytesMax })
   post({ result, isReusable: measureMemory() <= LEFT_SHARE_MAX * data.bytesMax })
 })

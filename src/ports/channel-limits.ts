@@ -75,7 +75,7 @@ export const snapshotLimits = {
 
 const requestLimit: ChannelLimit = {
   frameBytesMax: KV_FRAME_SIZE_BYTES_MAX,
-  queueBytesMax: 16 * MIB,
+  queueBytesMax: 21 * MIB,
   queueFramesMax: BULK_FRAMES_MAX,
   waitingBytesMax: 4 * MIB,
   waitingFramesMax: 1024,
@@ -106,7 +106,7 @@ export const channelLimits: ChannelLimits = {
   },
   replication: {
     frameBytesMax: REPLICATION_FRAME_SIZE_BYTES_MAX,
-    queueBytesMax: 18 * MIB, // a full send window, plus the largest entry
+    queueBytesMax: 26 * MIB, // a full send window, plus the largest entry
     queueFramesMax: BULK_FRAMES_MAX,
     waitingBytesMax: MIB,
     waitingFramesMax: 256,
@@ -126,7 +126,7 @@ export const channelLimits: ChannelLimits = {
   values: requestLimit,
   pubsub: {
     frameBytesMax: PUBSUB_FRAME_SIZE_BYTES_MAX,
-    queueBytesMax: 8 * MIB, // a pub/sub link's send window, plus forwarded frames
+    queueBytesMax: 16 * MIB, // a pub/sub link's send window, the largest message, and forwarded frames
     queueFramesMax: 32_768,
     waitingBytesMax: 64 * KIB,
     waitingFramesMax: 8,

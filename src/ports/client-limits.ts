@@ -20,7 +20,7 @@ export function validateKey(key: Uint8Array): KvErrorDetail | undefined {
 /** Whether a key is UTF-8. Only such keys may be given to `NodeApi.get` and `NodeApi.write`. */
 export const isTextKey = isText
 
-/** Why a value is rejected, or undefined if it is valid (up to 1 MiB of arbitrary bytes). */
+/** Why a value is rejected, or undefined if it is valid (up to 8 MiB of arbitrary bytes). */
 export function validateValue(value: Uint8Array): KvErrorDetail | undefined {
   return value.length > VALUE_BYTES_MAX
     ? { code: 'value_too_large', sizeBytes: value.length, sizeBytesMax: VALUE_BYTES_MAX }

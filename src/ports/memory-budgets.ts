@@ -29,13 +29,13 @@ export const MEMORY_BUDGETS = {
   logBytesMax: { least: MIB / 2, most: 4 * MIB },
   uncommittedBytesMax: { least: 8 * MIB, most: 16 * MIB },
   inflightBytesMax: { least: MIB, most: 8 * MIB },
-  unroutedBytesMax: { least: 4 * MIB, most: 40 * MIB },
+  unroutedBytesMax: { least: 9 * MIB, most: 40 * MIB },
   snapshotInstallsMax: { least: 2, most: 8 },
   /**
-   * The memory budget for events that are queued for watchers. Its minimum (`least`) is chosen so that a transaction's
-   * event (7 MiB) fits into half of it, and that of a Redis step with 8 MiB of values (11 MiB) into all of it.
+   * The memory budget for events that are queued for watchers. Its minimum (`least`) fits an event with the largest
+   * value and the largest previous value, in base64.
    */
-  watchQueuesBytesMax: { least: 16 * MIB, most: 64 * MIB },
+  watchQueuesBytesMax: { least: 24 * MIB, most: 64 * MIB },
   /** At least enough for one client's 5,000 watches, each of a key of 500 bytes. */
   watchesBytesMax: { least: 12 * MIB, most: 96 * MIB },
   historyMemoryBytesMax: { least: 2 * MIB, most: 8 * MIB },
@@ -47,21 +47,23 @@ export const MEMORY_BUDGETS = {
   turnReadBytesMax: { least: 2 * MIB, most: 4 * MIB },
   /**
    * This budget and the next ones are for `HttpOptions`. This one limits the memory for request bodies. Its minimum
-   * fits the largest body: a value of 1 MiB in JSON, with every byte escaped.
+   * fits the largest value in base64. Of larger bodies, one is read at a time.
    */
-  bodiesBytesMax: { least: 6.5 * MIB, most: 64 * MIB },
+  bodiesBytesMax: { least: 12 * MIB, most: 64 * MIB },
   /**
    * The memory budget of the queue in which large request bodies wait to be read. It applies only if the node has a
    * memory limit. Without one, request bodies are never queued.
    */
   queuedBodiesBytesMax: { least: 3.5 * MIB, most: 48 * MIB },
-  responsesBytesMax: { least: 6.5 * MIB, most: 64 * MIB },
+  responsesBytesMax: { least: 12 * MIB, most: 64 * MIB },
+  /** The unread messages of Redis subscribers. The minimum fits two of the largest. */
+  messagesBytesMax: { least: 17 * MIB, most: 32 * MIB },
   clientConnectionsMax: { least: 512, most: 4096 },
   /**
    * The size limit of a peer's send queue (`TransportLimits`), at the lowest and the highest memory budget. It must
-   * hold the log entries in flight to the peer, plus one entry of the maximum size (9 MiB).
+   * hold the log entries in flight to the peer, plus one entry of the maximum size (17 MiB).
    */
-  sendQueueBytesMax: { least: 10.5 * MIB, most: 18 * MIB },
+  sendQueueBytesMax: { least: 18.5 * MIB, most: 26 * MIB },
   /** The objects, buffers and Lua memory of the worker thread while it runs a long Redis command. */
   longProgramBytesMax: { least: 96 * MIB, most: 512 * MIB },
   /**

@@ -32,7 +32,7 @@ export interface Publication {
 }
 
 /** A subscriber over HTTP or in the library is disconnected when this many bytes of messages wait for it. */
-export const UNREAD_MESSAGES_BYTES_MAX = 16 * 1024 * 1024
+export const UNREAD_MESSAGES_BYTES_MAX = 32 * 1024 * 1024
 
 /**
  * Where messages may have been lost. `local`: the subscriber's own node was isolated, or has lost keyspace

@@ -61,7 +61,7 @@ suite('EVAL', ({ test, before, after }) => {
       [script("redis.call('RESTORE', 'seen', 0, redis.call('LPOP', 'jobs'))"), /^-UNSUPPORTED .*nothing was changed$/],
       ['MULTI', '+OK'],
       ['LPOP jobs', '+QUEUED'],
-      ['SETRANGE large 2000000 x', '+QUEUED'],
+      ['SETRANGE large 9000000 x', '+QUEUED'],
       ['EXEC', /^\[(-LIMIT .*nothing was changed), \1\]$/],
       [script("redis.call('DUMP', redis.call('LPOP', 'jobs'))"), /^-UNSUPPORTED .*nothing was changed$/],
       ['MULTI', '+OK'],

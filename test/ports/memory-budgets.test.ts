@@ -1,15 +1,15 @@
 import { LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX } from '../../protocols/replication/index.js'
 import { MIB } from '../../src/base/index.js'
-import { setBodyBytesMax } from '../../src/server/http/request/body.js'
 import { httpOptionsDefault } from '../../src/server/http/index.js'
 import {
+  buildNodeTuning,
+  computeMemoryBudgets,
   defaultTuning,
   mapTuning,
   MEMORY_BUDGETS,
   MEMORY_BYTES_AMPLE,
   MEMORY_BYTES_MIN,
-  computeMemoryBudgets,
-  buildNodeTuning
+  VALUE_BYTES_MAX
 } from '../../src/ports/index.js'
 import type { MemoryBudgetName, MemoryBudgets } from '../../src/ports/index.js'
 import { defaultGroupOptions } from '../../src/core/replication/index.js'
@@ -76,8 +76,9 @@ suite('the budgets of a memory limit', ({ test }) => {
   test('let the largest value through at every limit', () => {
     for (const limit of LIMITS) {
       const budgets = budgetsOf(limit)
-      expect.ok(budgets.bodiesBytesMax >= setBodyBytesMax('json'), 'its body fits')
-      expect.ok(budgets.responsesBytesMax >= setBodyBytesMax('json'), 'its response fits')
+      expect.ok(budgets.bodiesBytesMax >= (4 / 3) * VALUE_BYTES_MAX, 'its body fits in base64')
+      expect.ok(budgets.responsesBytesMax >= (4 / 3) * VALUE_BYTES_MAX, 'so does its response')
+      expect.ok(budgets.unroutedBytesMax > VALUE_BYTES_MAX && budgets.messagesBytesMax > VALUE_BYTES_MAX, 'it can wait')
       expect.ok(
         budgets.sendQueueBytesMax >= budgets.inflightBytesMax + LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX,
         'replication does not overflow its queue'

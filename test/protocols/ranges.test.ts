@@ -161,13 +161,13 @@ suite('numbers and texts out of range', ({ test }) => {
       ...each('messages.0.append.entries.1.kind', [0, 6, 2 ** 32 - 1]),
       { 'messages.0.append.prevIndex': Number.MAX_SAFE_INTEGER - 2 },
       { 'messages.0.append.prevIndex': Number.MAX_SAFE_INTEGER },
-      { 'messages.0.append.entries.0.payload': bytes(9 * 1024 * 1024 + 1) }
+      { 'messages.0.append.entries.0.payload': bytes(17 * 1024 * 1024 + 1) }
     ])
     legal(plain, [
       { 'messages.0.append.prevIndex': Number.MAX_SAFE_INTEGER - 3 },
       { 'messages.0.append.entries.2.term': 11 },
       { 'messages.0.append.entries.1.kind': 5 },
-      { 'messages.0.append.entries.0.payload': bytes(9 * 1024 * 1024) }
+      { 'messages.0.append.entries.0.payload': bytes(17 * 1024 * 1024) }
     ])
     const run = table('replication', 'LogRun', decodeLogEntries)
     const runPlain = { firstIndex: 5, entries: [{ term: 3, kind: 2, payload: bytes(3) }, { kind: 1 }] }
@@ -196,7 +196,7 @@ suite('numbers and texts out of range', ({ test }) => {
     partition(set, 'messages.0.write.partition')
     rejected(set, [
       ...each('messages.0.write.command.key', badKeys),
-      { 'messages.0.write.command.value': bytes(1024 * 1024 + 1) },
+      { 'messages.0.write.command.value': bytes(8 * 1024 * 1024 + 1) },
       { 'messages.0.write.command.value': undefined },
       { 'messages.0.write.command.op': 2 },
       { 'messages.0.write.command.sequence': TOO_LARGE },
@@ -204,13 +204,13 @@ suite('numbers and texts out of range', ({ test }) => {
       { 'messages.0.write.generation': TOO_LARGE }
     ])
     legal(set, [
-      ...each('messages.0.write.command.value', [bytes(0), bytes(1024 * 1024)]),
+      ...each('messages.0.write.command.value', [bytes(0), bytes(8 * 1024 * 1024)]),
       ...each('messages.0.write.command.key', goodKeys)
     ])
     rejected(kvPlain(kvSamples.slice(3, 4)), [{ 'messages.0.setResult.revision': TOO_LARGE }])
     rejected(kvPlain(kvSamples.slice(6, 7)), [
       { 'messages.0.value.revision': TOO_LARGE },
-      { 'messages.0.value.value': bytes(1024 * 1024 + 1) }
+      { 'messages.0.value.value': bytes(8 * 1024 * 1024 + 1) }
     ])
     const failed = kvPlain(kvSamples.slice(8, 9))
     rejected(failed, [{ 'messages.0.failed.reason': 'x'.repeat(1025) }])

@@ -121,14 +121,14 @@ suite('a value in the web UI', ({ test }) => {
     expect.is(indentJson('['.repeat(5000) + ']'.repeat(5000)), undefined)
   })
 
-  test('cannot be saved as wrong hex, as wrong JSON, or above 1 MiB', () => {
+  test('cannot be saved as wrong hex, as wrong JSON, or above 8 MiB', () => {
     const error = (format: 'text' | 'json' | 'hex', text: string): string =>
       readDraft({ format, text, lineBreak: '\n' }).error ?? 'none'
     expect.is(error('hex', '00\n0g'), '"g" in line 2 is not a hex digit.')
     expect.is(error('hex', '0 1'), 'Each byte needs two hex digits.')
     expect.match(error('json', '{"a":}'), 'not valid JSON')
-    expect.match(error('text', 'é'.repeat(524_289)), '1,048,578 bytes')
-    expect.is(error('text', 'é'.repeat(524_288)), 'none')
+    expect.match(error('text', 'é'.repeat(4_194_305)), '8,388,610 bytes')
+    expect.is(error('text', 'é'.repeat(4_194_304)), 'none')
   })
 
   test('is dumped with offsets and its printable characters', () => {

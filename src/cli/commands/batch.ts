@@ -14,10 +14,10 @@ import type { Cell } from '../output/table.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 
 /**
- * The maximum size of the JSON input. A batch has up to 4 MiB of keys and values, which JSON's escapes can make six
+ * The maximum size of the JSON input. A batch has up to 8 MiB of keys and values, which JSON's escapes can make six
  * times as long.
  */
-const TEXT_BYTES_MAX = 32 * 1024 * 1024
+const TEXT_BYTES_MAX = 64 * 1024 * 1024
 
 export interface BatchAction {
   readonly source: Source

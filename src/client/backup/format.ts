@@ -19,7 +19,7 @@ export const PREAMBLE = Buffer.concat([MAGIC, Buffer.of(FORMAT_VERSION)])
  */
 export const BLOCK_HEAD_BYTES = 9
 export const CHECKSUM_BYTES = 32
-export const BLOCK_CONTENT_BYTES_MAX = 4 * 1024 * 1024
+export const BLOCK_CONTENT_BYTES_MAX = 12 * 1024 * 1024
 export const BLOCK_TYPE = { header: 0x48, begin: 0x50, keys: 0x4b, lost: 0x4c, close: 0x53, end: 0x45 } as const
 
 export interface Header {

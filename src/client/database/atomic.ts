@@ -38,7 +38,7 @@ interface Draft {
 
 /**
  * A transaction builder, created by `db.atomic()`. If all checks hold, the operations are applied atomically and in
- * order; otherwise none is. The limits are 128 checks, 128 operations, and 4 MiB of keys and values. Any keys of the
+ * order; otherwise none is. The limits are 128 checks, 128 operations, and 8 MiB of keys and values. Any keys of the
  * database may be used together. In database 0 of a cluster with several partitions, it is faster with a common hash
  * tag, `{tag}`. An invalid argument makes `commit` reject with `invalid_argument`.
  */

@@ -25,7 +25,7 @@ export const followMessages = (backend: Backend, request: SubscribeRequest, sign
 
 /**
  * The messages of some channels, for one `for await` loop; `db.subscribe()` makes one. Each comes at most once. If its
- * node fails, or the loop falls 16 MiB behind, it subscribes again and reports a `gap`. It also reports one if
+ * node fails, or the loop falls 32 MiB behind, it subscribes again and reports a `gap`. It also reports one if
  * messages may have been lost between nodes. It ends without an error when the loop is left, its signal aborts, or the
  * database is closed.
  */

@@ -21,7 +21,7 @@ export interface GoKeyDbLevelOptions<K, V>
    */
   readonly database: number
   /**
-   * What happens to a batch above 128 operations or 4 MiB, which no transaction can hold. Default: `reject`. With
+   * What happens to a batch above 128 operations or 8 MiB, which no transaction can hold. Default: `reject`. With
    * `split` it is written in parts, in order, and is not atomic: others may see a part, and after a failure the first
    * parts stay.
    */
@@ -35,7 +35,7 @@ type BatchOperation =
 const DATABASE_MAX = 65_535
 /** The most operations in one transaction, and the most bytes of its keys and values. */
 const OPERATION_COUNT_MAX = 128
-const TRANSACTION_BYTES_MAX = 4 * 1024 * 1024
+const TRANSACTION_BYTES_MAX = 8 * 1024 * 1024 + 64 * 1024
 
 const MANIFEST = {
   encodings: { buffer: true },
@@ -49,7 +49,7 @@ const MANIFEST = {
 
 /**
  * One database of a cluster as an abstract-level database. Any number of processes may have it open. Keys have up to
- * 1,024 bytes and values up to 1 MiB. A batch is atomic, up to the size that `largeBatches` names. There are no
+ * 1,024 bytes and values up to 8 MiB. A batch is atomic, up to the size that `largeBatches` names. There are no
  * snapshots. A failure of the cluster is a `GoKeyDbError`, whose `outcome` says whether a write may have taken effect.
  */
 export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, K, V> {

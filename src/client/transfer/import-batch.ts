@@ -15,7 +15,7 @@ import type { CollectionType, Element, Part } from '../../../protocols/kv/index.
  * its wording in the printed summary.
  */
 export const REASONS = {
-  value_too_large: 'with a value above 1 MiB',
+  value_too_large: 'with a value above 8 MiB',
   key_too_large: 'with a key above 1 KiB',
   key_empty: 'with an empty key',
   database_too_high: `in a database above ${DATABASE_MAX}`,
@@ -122,7 +122,7 @@ export class ImportBatch {
     const { key, type, history, isFirst, isLast } = given
     if (!this.admits(given, 0, line)) return false
     if (given.elements.some((element) => STORED_BYTES[type](element) > TREE_RECORD_SIZE_BYTES_MAX)) {
-      this.reject({ line, database: given.database, key }, 'value_too_large', 'an element has more than 1 MiB')
+      this.reject({ line, database: given.database, key }, 'value_too_large', 'an element has more than 8 MiB')
       return false
     }
     const encoded = given.elements.map(encodeElement)

@@ -1,7 +1,13 @@
 /** The idempotency records of programs (`../redis/DESIGN.md`, "Retries by clients"). */
 import { crc32 } from 'node:zlib'
-import { keyText, KIB, MIB, toRevision, type Bucket } from '../../base/index.js'
-import { decodeStoreResult, encodeProgramOutput, encodeStoreResult } from '../../../protocols/kv/index.js'
+import { keyText, KIB, toRevision, type Bucket } from '../../base/index.js'
+import {
+  decodeStoreResult,
+  encodeProgramOutput,
+  encodeStoreResult,
+  STEP_SIZE_BYTES_MAX,
+  VALUE_SIZE_BYTES_MAX
+} from '../../../protocols/kv/index.js'
 import type {
   ByteString,
   IdempotencyEffect,
@@ -17,9 +23,7 @@ import { idempotencyRecordKey } from './record-keys.js'
  * A record always keeps a reply of `min` bytes. Up to `max`, which is the largest value with some context, it keeps one
  * that takes at most `share` of the remaining space. So large replies never crowd out the records themselves.
  */
-const KEPT_REPLY_BYTES = { min: 256, max: MIB + 16 * KIB, share: 1 / 16 } as const
-/** With more bytes of changes, a second copy of a large reply might not fit into the log entry. */
-const CHANGED_BYTES_MAX = 6 * MIB
+const KEPT_REPLY_BYTES = { min: 256, max: VALUE_SIZE_BYTES_MAX + 16 * KIB, share: 1 / 16 } as const
 /** Stands for the replies of a committed step that are not kept. */
 const COMMITTED = '+COMMITTED\r\n'
 /** Begins a reply that is an encoded `StoreResult`. No type of RESP has this byte. */
@@ -92,7 +96,8 @@ export class IdempotentStep {
    */
   buildRecord([reply]: readonly ByteString[], revision: number, changedBytes: number): IdempotencyEffect | undefined {
     if (this.output !== undefined || reply === undefined) return undefined
-    const bytesMax = Math.max(KEPT_REPLY_BYTES.min, changedBytes > CHANGED_BYTES_MAX ? 0 : this.#replyBytesMax)
+    // The record is one of the step's changes in the log entry.
+    const bytesMax = Math.max(KEPT_REPLY_BYTES.min, Math.min(STEP_SIZE_BYTES_MAX - changedBytes, this.#replyBytesMax))
     let kept = reply
     if (reply.length > bytesMax) kept = reply.startsWith('-') ? `${reply.slice(0, bytesMax - 2)}\r\n` : COMMITTED
     const output = encodeProgramOutput(outputOf(kept))

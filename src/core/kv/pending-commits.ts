@@ -1,11 +1,11 @@
 /** The decided commits that the transaction coordinator's partition keeps until their participants have them. */
-import { DecodeError, isSameLock, toRevision, type PendingCommit } from '../../base/index.js'
-import { decodeCommit, VALUE_SIZE_BYTES_MAX, type Commit, type CommitRecord } from '../../../protocols/kv/index.js'
+import { DecodeError, isSameLock, MIB, type PendingCommit, toRevision } from '../../base/index.js'
+import { decodeCommit, type Commit, type CommitRecord } from '../../../protocols/kv/index.js'
 import { commitRecordKey, recordText } from './record-keys.js'
 import type { KvWrite, StoredValue } from './types.js'
 import { COORDINATOR_BUCKET } from './write-bucket.js'
 
-const CHUNK_BYTES = VALUE_SIZE_BYTES_MAX
+const CHUNK_BYTES = MIB
 
 const chunkKeys = ({ bucket, chunkCount }: PendingCommit): Buffer[] =>
   Array.from({ length: chunkCount }, (_, chunk) => commitRecordKey(bucket, chunk))

@@ -170,7 +170,7 @@ export class TransactionEvaluation {
     if (touched === undefined) {
       let stored = read(bucket, place.record, place.text)
       // Once the transaction has touched too many bytes, further values are not kept in memory, but read again when
-      // used. A small transaction can name 256 values of 1 MiB, which could exhaust the memory of every replica at
+      // used. A small transaction can name 256 values of 8 MiB, which could exhaust the memory of every replica at
       // once.
       this.#totals.touchedBytes += valueBytesOf(stored)
       if (

@@ -8,7 +8,8 @@ import {
   decodeSavedKeys,
   encodeElement,
   GROUP_ELEMENTS,
-  isStreamElement
+  isStreamElement,
+  STEP_SIZE_BYTES_MAX
 } from '../../../protocols/kv/index.js'
 import type {
   Block,
@@ -34,9 +35,6 @@ import { HashTable } from './types/hash-table.js'
 import { SortedSet } from './types/sorted-set.js'
 import { Stream } from './types/stream.js'
 import { COST, WorkMeter } from './work-meter.js'
-
-/** The most bytes that one block may change. Its sender divides a larger one. */
-const BLOCK_CHANGE_BYTES_MAX = 4 * 1024 * 1024 + 64 * 1024
 
 /**
  * A large collection is restored or imported in several parts. If no further part arrives for this many ms, the
@@ -176,8 +174,8 @@ export function writeParts(
       const outcome = writePart(saved as Required<SavedKey>, mode, keys, unfinishedName)
       if (outcome !== undefined) counts[outcome]++
     }
-    if (keys.stepCost.writtenBytes > BLOCK_CHANGE_BYTES_MAX && keys.loggedStepBytes > BLOCK_CHANGE_BYTES_MAX)
-      throw new LimitError('its block changes more than 4 MiB', 'divide it')
+    if (keys.stepCost.writtenBytes > STEP_SIZE_BYTES_MAX && keys.loggedStepBytes > STEP_SIZE_BYTES_MAX)
+      throw new LimitError('its block changes more than 8 MiB', 'divide it')
     keys.keepStep()
     return counts
   } catch (error) {

@@ -82,7 +82,7 @@ function encodeAll(head: string, replies: readonly Reply[], protocol: Protocol):
   for (const each of replies) {
     text += encodeReply(each, protocol)
     // Check the size while encoding: a reply that repeats one element could outgrow JavaScript's longest string.
-    if (text.length > STEP_OUTPUT_BYTES_MAX.read) throw replyTooLarge(STEP_OUTPUT_BYTES_MAX.read)
+    if (text.length > STEP_OUTPUT_BYTES_MAX) throw replyTooLarge(STEP_OUTPUT_BYTES_MAX)
   }
   return text
 }

@@ -52,16 +52,17 @@ const DRAINING_GROWTH_BYTES_MAX = 64 * 1024
  * replica hold its whole record in memory, so the size of the effects does not bound that.
  */
 const WRITTEN_BYTES_MAX = 40 * MIB
-/**
- * The most keys and tree records that one step may change. Each replica applies them in one turn, which has to stay
- * below the election timeout.
- */
-const STEP_RECORD_COUNT_MAX = 100_000
 
-const tooManyRecords = (): LimitError =>
+/**
+ * The memory that a changed key or tree record takes until it is stored: about 1.3 KiB on each replica, and more on the
+ * master.
+ */
+const RECORD_MEMORY_BYTES = 1536
+
+const tooManyRecords = (memoryBytesMax: number): LimitError =>
   new LimitError(
-    `the command, transaction or script changes more than ${STEP_RECORD_COUNT_MAX} keys or parts of collections`,
-    'divide it',
+    `the command, transaction or script changes more than ${Math.floor(memoryBytesMax / RECORD_MEMORY_BYTES)} keys or parts of collections, which take ${Math.round(memoryBytesMax / MIB)} MiB of memory`,
+    'divide it, or raise the memory limit of the nodes',
     'work'
   )
 
@@ -91,6 +92,8 @@ export interface Conditions {
    * the worker thread. Otherwise the step gets an error reply.
    */
   readonly hasWorker?: boolean | undefined
+  /** The memory that the changes of one step may take. Default: no limit, as `stepWorkMax` allows only a few. */
+  readonly memoryBytesMax?: number | undefined
 }
 
 /** Whether any command of these steps may change a key. */
@@ -149,6 +152,7 @@ export function runProgram(
     else if (host.scripts?.has(sum) === false) return output({ kind: 'scripts' })
   }
   const { work } = keys
+  const { memoryBytesMax = Infinity } = conditions
   if (program.collectCount !== undefined && conditions.isLogged) {
     keys.collectGarbage(program.collectCount)
     keys.keepStep()
@@ -193,7 +197,7 @@ export function runProgram(
       const cost = keys.stepCost
       const { writtenBytes } = cost
       if (writtenBytes > 0) beginWrite(context)
-      if (cost.recordCount > STEP_RECORD_COUNT_MAX) throw tooManyRecords()
+      if (cost.recordCount * RECORD_MEMORY_BYTES > memoryBytesMax) throw tooManyRecords(memoryBytesMax)
       if (conditions.needsOffer === true && writtenBytes > 0) throw new StepInterruption({ kind: 'offer' })
       // As in Redis, blocked commands get a pushed element before a later command can remove it. So stop before a step
       // that would remove such an element.
@@ -248,7 +252,7 @@ const fits = ({ grownBytes, hasAdded, hasRemoved }: StepCost, freeSpace: FreeSpa
 
 /**
  * Returns the size in bytes of the reply to a step, plus the pub/sub messages that the step has published.
- * @throws {LimitError} if this output is too large, alone or together with the step's changes
+ * @throws {LimitError} if this output or the step's changes are too large
  */
 function checkedOutputBytes(
   reply: ByteString,
@@ -257,16 +261,15 @@ function checkedOutputBytes(
   { isLogged }: Conditions
 ): number {
   const bytes = messages.reduce((sum, { channel, payload }) => sum + wordsBytes([channel, payload]), reply.length)
-  const bytesMax = STEP_OUTPUT_BYTES_MAX[isLogged ? 'write' : 'read']
-  if (bytes > bytesMax) throw replyTooLarge(bytesMax)
+  if (bytes > STEP_OUTPUT_BYTES_MAX) throw replyTooLarge(STEP_OUTPUT_BYTES_MAX)
   if (writtenBytes > WRITTEN_BYTES_MAX)
     throw new LimitError(
       `the command, transaction or script rewrites more than ${WRITTEN_BYTES_MAX / MIB} MiB of stored values`,
       'divide it'
     )
-  if (isLogged && bytes + writtenBytes > STEP_SIZE_BYTES_MAX && bytes + keys.loggedStepBytes > STEP_SIZE_BYTES_MAX)
+  if (isLogged && writtenBytes > STEP_SIZE_BYTES_MAX && keys.loggedStepBytes > STEP_SIZE_BYTES_MAX)
     throw new LimitError(
-      `the command, transaction or script changes and returns more than ${Math.floor(STEP_SIZE_BYTES_MAX / MIB)} MiB`,
+      `the command, transaction or script changes more than ${Math.floor(STEP_SIZE_BYTES_MAX / MIB)} MiB`,
       'divide it'
     )
   return bytes

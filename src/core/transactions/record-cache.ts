@@ -1,7 +1,10 @@
 import { unlessUndecodable, type Bucket } from '../../base/index.js'
-import { FETCH_BYTES_MAX, FETCH_RECORD_COUNT_MAX, VALUE_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import { FETCH_BYTES_MAX, FETCH_RECORD_COUNT_MAX } from '../../../protocols/kv/index.js'
 import type { ByteString, LockedRecord, RecordName, RecordType } from '../../../protocols/kv/index.js'
 import { decodeRoot, TreeNode } from '../redis/index.js'
+
+/** The most bytes of values that one pass fetches before they are needed. */
+const PREFETCHED_BYTES_MAX = 1024 * 1024
 
 /** The memory that a cached record takes besides its name and value, in bytes. */
 const OVERHEAD_BYTES = 200
@@ -102,7 +105,7 @@ export class RecordCache {
     let bytes = 0
     for (const [id, name] of [...this.#withoutValues].sort(([a], [b]) => this.#sizeOf(a) - this.#sizeOf(b))) {
       if (this.#misses.has(id)) continue
-      if ((bytes += this.#sizeOf(id)) > VALUE_SIZE_BYTES_MAX) return
+      if ((bytes += this.#sizeOf(id)) > PREFETCHED_BYTES_MAX) return
       this.#prefetches.set(id, { ...name, needsValue: true })
     }
   }

@@ -91,7 +91,7 @@ export interface RecordRepairs {
 
 /**
  * The maximum number of damaged records for which one caller fetches intact copies from other replicas at once. Each
- * record may take 1 MiB.
+ * record may take 8 MiB.
  */
 export const FETCHED_TOGETHER_MAX = 16
 

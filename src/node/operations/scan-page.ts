@@ -13,7 +13,7 @@ import { transact } from './transact.js'
 
 /**
  * How many partitions are queried at a time for one page of a scan. Each response may exceed its byte limit by one
- * value of 1 MiB, so this bounds the memory that the responses take together.
+ * value, so this bounds the memory that the responses take together.
  */
 const QUERY_COUNT_MAX = 16
 /**

@@ -30,7 +30,7 @@ import type { Scrubber } from '../scrub/scrubber.js'
 import type { ReplicaVerifier } from './replica-verifier.js'
 
 /**
- * Approximate limits of one frame. A single record with a 1 MiB value may exceed them. Larger frames cost less per
+ * Approximate limits of one frame. A single record with a large value may exceed them. Larger frames cost less per
  * byte, as long as a frame fits into one message of the transport. Smaller frames block the event loops of both nodes
  * for a shorter time.
  */

@@ -69,7 +69,7 @@ class OptimisticRead {
     this.#options = options
     this.#callback = callback
     this.#beganMs = node.turn.nowMs
-    this.#replyBytesMax = Math.min(request.replyBytesMax ?? Infinity, STEP_OUTPUT_BYTES_MAX.read)
+    this.#replyBytesMax = Math.min(request.replyBytesMax ?? Infinity, STEP_OUTPUT_BYTES_MAX)
     const names = new Map<ByteString, RecordName>()
     for (const step of request.steps)
       for (const name of keysOf(step))
@@ -132,7 +132,7 @@ class OptimisticRead {
       if (reply.length > this.#replyBytesMax) break
       replies.push(reply)
     }
-    if (replies.length === 0 && this.#replyBytesMax === STEP_OUTPUT_BYTES_MAX.read)
+    if (replies.length === 0 && this.#replyBytesMax === STEP_OUTPUT_BYTES_MAX)
       replies.push(encodeReply(errorReply(replyTooLarge(this.#replyBytesMax).message), protocol))
     const stop = replies.length < steps.length ? ({ kind: 'full' } as const) : undefined
     this.#callback({ kind: 'ran', revision: toRevision(0), hasOffers: false, replies, messages: [], stop })

@@ -9,7 +9,7 @@ import {
   historyLabelKey
 } from '../../core/disk-format/index.js'
 import type { HistoryLabel } from '../../core/disk-format/index.js'
-import { changeBytes, spanBytes } from '../../../protocols/kv/index.js'
+import { changeBytes, spanBytes, VALUE_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { Change, ChangeSpan } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
 import type { DiskUse } from '../../ports/index.js'
@@ -33,7 +33,7 @@ const CHUNK_BYTES_MIN = 4 * KIB
  * The most bytes of previous (overwritten) values that are recorded for one revision, so that its changes fit in a
  * frame. A write has at most 8 MiB itself, but could overwrite far more.
  */
-const PREVIOUS_BYTES_MAX = 3 * KIB * KIB
+const PREVIOUS_BYTES_MAX = VALUE_SIZE_BYTES_MAX
 /**
  * At most this many chunks (disk records) of the change history are deleted in one iteration of the main loop. Deleting
  * that many takes a few ms.

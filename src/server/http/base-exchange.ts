@@ -25,6 +25,12 @@ import type { HeaderName } from './fast/head.js'
 import { serverTiming } from './response/server-timing.js'
 import type { HttpShared } from './shared.js'
 
+/**
+ * One body counts as at most this share of the limit on all bodies. So the largest body fits on a node with little
+ * memory, one at a time, and leaves room for small ones.
+ */
+const BODY_SHARE_MAX = 3 / 4
+
 /** The status of a request whose client has disconnected. It is never sent, only counted and logged, as in nginx. */
 const CLIENT_GONE = 499
 
@@ -208,8 +214,10 @@ export abstract class BaseExchange implements OrderedRequest, ArrivingRequest, C
    * abandoned.
    * @returns false if the limit is exceeded; the request has then been rejected
    */
-  reserveBodyBytes(sizeBytes: number): boolean {
-    if (!this.shared.bodies.take(this.client, sizeBytes)) {
+  reserveBodyBytes(arrivedBytes: number): boolean {
+    const { bodies } = this.shared
+    const sizeBytes = Math.min(arrivedBytes, Math.floor(BODY_SHARE_MAX * bodies.max) - this.bodyBytes)
+    if (sizeBytes > 0 && !bodies.take(this.client, sizeBytes)) {
       this.fail(bodiesOverloaded)
       return false
     }

@@ -35,8 +35,8 @@ export interface HttpOptions {
   readonly responsesBytesMax: number
   /**
    * Milliseconds that a client may take to read a large response. After that, its connection is closed. The connection
-   * is also closed if the client reads none of its pending responses for twice this time. Default 30 000: to read 1 MiB
-   * in that time, a client needs 280 kbit/s.
+   * is also closed if the client reads none of its pending responses for twice this time. Default 30 000: to read 8 MiB
+   * in that time, a client needs 2.3 Mbit/s.
    */
   readonly responseTimeoutMs: number
   /**
@@ -45,8 +45,8 @@ export interface HttpOptions {
    */
   readonly headersTimeoutMs: number
   /**
-   * Milliseconds within which a whole request must arrive; otherwise it gets 408. Default 30 000. A 3 MiB body needs
-   * 840 kbit/s to arrive in time.
+   * Milliseconds within which a whole request must arrive; otherwise it gets 408. Default 30 000. A body of 8 MiB
+   * needs 2.3 Mbit/s to arrive in time.
    */
   readonly requestTimeoutMs: number
   /**

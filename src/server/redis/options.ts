@@ -70,10 +70,11 @@ export interface RedisOptions {
    */
   readonly commandOverdraftBytes: number
   /**
-   * Total bytes of the replies that clients have not read yet (`ReplyBudget`). No reply can be larger. Unread pub/sub
-   * messages may take an additional 50 %.
+   * Total bytes of the replies that clients have not read yet (`ReplyBudget`). No reply can be larger.
    */
   readonly repliesBytesMax: number
+  /** Total bytes of unread pub/sub messages. They are counted apart, so that they never hold up a reply. */
+  readonly messagesBytesMax: number
   /** How long a command waits for a master or for capacity, in ms (`network.redis_timeout`). */
   readonly timeoutMs: number
   /**
@@ -96,6 +97,7 @@ export const redisOptionsDefault: RedisOptions = {
   commandsBytesMax: 64 * 1024 * 1024,
   commandOverdraftBytes: 16 * 1024 * 1024,
   repliesBytesMax: 64 * 1024 * 1024,
+  messagesBytesMax: 32 * 1024 * 1024,
   timeoutMs: REDIS_TIMEOUT_MS_DEFAULT,
   stalledMsMax: 60_000,
   hasAccessLog: false

@@ -33,11 +33,6 @@ export const SLOW_MS = 100
 const READ_AHEAD_SHARE = 3 / 8
 /** The size of the script cache, as a share of `commandsBytesMax`. It does not count against that limit. */
 const SCRIPTS_SHARE = 1 / 4
-/**
- * The memory for unread pub/sub messages, as a share of `repliesBytesMax`. It does not count against that limit, so
- * messages never hold up a reply.
- */
-const MESSAGES_SHARE = 1 / 2
 
 /** A committed script or transaction whose Pub/Sub messages have yet to be published. */
 export interface Unpublished {
@@ -108,7 +103,7 @@ export class ServerState {
     this.writes = new WriteBudget(options.timeoutMs)
     this.overdraft = { bytesMax: options.commandOverdraftBytes, requests: new Set() }
     this.readAhead = { bytesMax: READ_AHEAD_SHARE * options.commandsBytesMax, heldBytes: 0 }
-    this.outboxes = new OutboxManager(MESSAGES_SHARE * options.repliesBytesMax, gate, this.statistics)
+    this.outboxes = new OutboxManager(options.messagesBytesMax, gate, this.statistics)
     this.connections = gate.limits.newBudget(RESOURCES.redisConnections, options.connectionsMax)
     this.commandBytes = gate.limits.newBudget(RESOURCES.commandBytes, options.commandsBytesMax)
     this.replies = gate.limits.newBudget(RESOURCES.replyBytes, options.repliesBytesMax)

@@ -11,7 +11,7 @@ export type Bytes = string & { readonly isBytes: true }
 
 export const NO_BYTES = '' as Bytes
 export const KEY_BYTES_MAX = 1024
-export const VALUE_BYTES_MAX = 1024 * 1024
+export const VALUE_BYTES_MAX = 8 * 1024 * 1024
 
 /** Bytes are converted in chunks, because a function call takes a limited number of arguments. */
 const CHUNK_BYTES = 8192

@@ -63,7 +63,7 @@ export function ValueEditor({ content, read: { value, error }, onChange }: Edito
   const rewrite = (how: (json: string) => string | undefined) => (): void => {
     if (content.format !== 'json' || error !== undefined) return
     const text = how(content.text)
-    if (text === undefined) setRejection('With indentation, the value would have more than 1 MiB.')
+    if (text === undefined) setRejection('With indentation, the value would have more than 8 MiB.')
     else change({ ...content, text })
   }
   return (

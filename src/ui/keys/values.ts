@@ -137,7 +137,7 @@ export function readDraft({ format, text, lineBreak }: Draft): { readonly value?
 
 export const validateSize = (sizeBytes: number): string | undefined =>
   sizeBytes > VALUE_BYTES_MAX
-    ? `This has ${sizeBytes.toLocaleString('en')} bytes, and a value can have at most 1 MiB (1,048,576 bytes).`
+    ? `This has ${sizeBytes.toLocaleString('en')} bytes, and a value can have at most 8 MiB (8,388,608 bytes).`
     : undefined
 
 function withSizeError(value: Bytes): { readonly value: Bytes; readonly error?: string } {

@@ -2,7 +2,7 @@
 import type { MatrixRowName } from '../../suites.js'
 import { loseBootstrapDisk, startAtOnce } from './faults/bootstrap.js'
 import { damageAllNodes, damageOneNode } from './faults/damage.js'
-import { longLink, slowLink, suddenSlowdown } from './faults/links.js'
+import { largestValues, longLink, slowLink, suddenSlowdown } from './faults/links.js'
 import { freezeLockHolder } from './faults/lock-holder.js'
 import { NETWORK_FAULTS } from './faults/network.js'
 import { blockApplication, crash, forMs, outage, rest, untilProgress } from './faults/outages.js'
@@ -186,7 +186,7 @@ export const ROWS: Readonly<Record<MatrixRowName, Row>> = {
     // So little of the log is kept that a node that was down needs snapshots.
     topology: { ...ONE_MASTER, networks: 1, environment: { GOKEYDB_TUNING_LOG_RETAIN_BYTES: String(8 * 1024 ** 2) } },
     workloads: [],
-    faults: [slowLink, suddenSlowdown, longLink()]
+    faults: [slowLink, largestValues, suddenSlowdown, longLink()]
   },
   zones: {
     topology: {

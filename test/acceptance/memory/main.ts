@@ -5,7 +5,7 @@ import { measureLimited } from './memory-load.js'
 import { option, parseOptions } from '../../support/options.js'
 
 const USAGE = `npm run suite -- memory    nodes under load stay within their memory limits
-  --limits 256,512,0 (MiB; 0: none)  --nodes 1,3  --value-bytes 1000,100000,1048576  --connections 64  --partitions 16
+  --limits 256,512,0 (MiB; 0: none)  --nodes 1,3  --value-bytes 1000,100000,8388608  --connections 64  --partitions 16
   --seconds 5  --flag (sets the limits by --memory, even where cgroups are available)`
 
 /**
@@ -52,6 +52,6 @@ async function measureMemory(say: (line: string) => void): Promise<boolean> {
   return isKept
 }
 
-const valueText = (bytes: number): string => (bytes === VALUE_BYTES_MAX ? '1 MiB' : `${bytes / 1000} kB`)
+const valueText = (bytes: number): string => (bytes === VALUE_BYTES_MAX ? '8 MiB' : `${bytes / 1000} kB`)
 
 await runCheck(USAGE, measureMemory)

@@ -34,7 +34,7 @@ suite('the data commands with a real node', ({ test, before, after }) => {
   after(() => node.kill())
 
   test('keep any bytes in keys and values, from arguments, files and stdin', async () => {
-    const bytes = Buffer.from(Array.from({ length: 1024 * 1024 }, (_, index) => index % 251))
+    const bytes = Buffer.from(Array.from({ length: 8 * 1024 * 1024 }, (_, index) => index % 251))
     writeFileSync(join(directory, 'value'), bytes)
     await outOf('set --escaped ..\\x00\\xff', { stdin: bytes })
     await outOf(`set .. --file ${join(directory, 'value')}`)

@@ -4,7 +4,7 @@
  */
 import * as v from 'valibot'
 import { DELETE } from '../../../src/client/database/public.js'
-import type { Database, Lock, WatchEvent } from '../../../src/client/database/index.js'
+import type { Database, Lock, PageOptions, WatchEvent } from '../../../src/client/database/index.js'
 import { equal, eventually, gate, ok, range, rejects, take } from './check.js'
 import { QUEUE_CASES } from './queue-cases.js'
 import { COLLECTION_CASES } from './collection-cases.js'
@@ -239,6 +239,29 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
     const keys = range(1200).map((index) => String(10_000 + index))
     await paged.setMany(keys.map((key) => [key, '']))
     equal([await take(paged.keys()), await take(paged.keys({ limit: 1001 }))], [keys, keys.slice(0, 1001)])
+  },
+
+  async 'pages through a range with a cursor, and counts a prefix'(db) {
+    const keys = range(7).map((index) => `page:${index}`)
+    await db.setMany([...keys, 'page', 'page;'].map((key) => [key, '']))
+    await db.hash('page:3a').set('is', 'skipped')
+    const pages = async (options: PageOptions): Promise<string[]> => {
+      const found: string[] = []
+      let cursor: string | undefined
+      do {
+        const page = await db.page({ prefix: 'page:', ...options, cursor })
+        found.push(page.entries.map(({ key }) => key.slice(5)).join(''))
+        cursor = page.cursor
+      } while (cursor !== undefined)
+      return found
+    }
+    equal([await pages({ limit: 3 }), await pages({ limit: 7 })], [['012', '345', '6'], ['0123456']])
+    equal(await pages({ limit: 2, reverse: true, lt: 'page:6', gte: 'page:2' }), ['54', '32'])
+    const { cursor } = await db.page({ prefix: 'page:', limit: 1 })
+    equal((await db.page({ prefix: 'page:', gte: 'page:6', cursor })).entries.length, 1)
+    await rejects(db.page({ cursor: 'page:1' }), 'invalid_argument', /options.cursor/)
+    equal([await db.count({ prefix: 'page:' }), await db.count({ prefix: 'page::' })], [8, 0])
+    await rejects(db.count({ prefix: wrong(undefined) }), 'invalid_argument', /options.prefix/)
   },
 
   async 'stores any bytes'(db) {
@@ -519,7 +542,7 @@ export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = 
       [db.set('a', wrong(undefined)), /^value must be a string, not undefined/],
       [db.set('a', wrong({})), /db.json\(\)/],
       [db.set('a', wrong(bytes(1))), /db.bytes\(\)/],
-      [db.set('a', 'x'.repeat(MIB + 1)), /^value has 1048577 bytes/],
+      [db.set('a', 'x'.repeat(8 * MIB + 1)), /^value has 8388609 bytes/],
       [db.set('a', '', wrong({ tll: 1 })), /^options.tll is unknown; did you mean "ttl"/],
       [db.set('a', '', { ttl: NaN }), /^options.ttl/],
       [db.set('a', '', { ttl: 0 }), /^options.ttl/],

@@ -37,14 +37,14 @@ suite('databases that share a node', ({ test, before, after }) => {
   })
   after(() => node.close())
 
-  test('disconnect a subscriber that is 16 MiB behind, and subscribe it again', async () => {
+  test('disconnect a subscriber that is 32 MiB behind, and subscribe it again', async () => {
     const db = client()
     const subscription = db.subscribe({ channel: 'c' })
     await subscription.ready
     while ((await db.publish('c', 'x'.repeat(1024 * 1024))) === 1);
     expect.equal(
-      (await take(subscription, 17)).map(({ type }) => type),
-      [...new Array<string>(16).fill('message'), 'gap']
+      (await take(subscription, 33)).map(({ type }) => type),
+      [...new Array<string>(32).fill('message'), 'gap']
     )
   })
 

@@ -94,7 +94,7 @@ suite('lines of JSON', ({ test }) => {
       ['{"key":"a","value":"","db":65536}', 'database_too_high'],
       ['{"key":"","value":""}', 'key_empty'],
       [`{"key":"${'k'.repeat(1025)}","value":""}`, 'key_too_large'],
-      [`{"key":"a","value":"${'v'.repeat(MIB + 1)}"}`, 'value_too_large: the value has'],
+      [`{"key":"a","value":"${'v'.repeat(8 * MIB + 1)}"}`, 'value_too_large: the value has'],
       ['x'.repeat(LINE_BYTES_MAX + 1), 'value_too_large: it has'],
       [`{"key":"${'k'.repeat(1024)}","value":"${'\\u0000'.repeat(MIB)}"}`],
       ['{"key":"b","val', 'malformed: it is truncated']

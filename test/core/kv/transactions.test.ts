@@ -159,16 +159,16 @@ suite('a transaction', ({ test }) => {
     )
   })
 
-  test('reads at most 4 MiB', () => {
+  test('reads at most 8 MiB', () => {
     const store = new InMemoryPartition()
-    store.run([set('a', 'x'.repeat(1 << 20))])
+    store.run([set('a', 'x'.repeat(2 << 20))])
     expect.is(store.run(Array.from({ length: 5 }, () => get('a'))), 'invalid 4 result_too_large')
   })
 
-  test('changes the expiry of at most 4 MiB of values, because these are written again', () => {
+  test('changes the expiry of at most 8 MiB of values, because these are written again', () => {
     const store = new InMemoryPartition()
     const names = [...'abcde']
-    for (const name of names) store.run([set(name, 'x'.repeat(1 << 20))])
+    for (const name of names) store.run([set(name, 'x'.repeat(2 << 20))])
     const expire = (name: string): Operation => ({ op: 'expire', key: key(name), expiry: after(9) })
     expect.is(store.run(names.map(expire)), 'invalid 4 result_too_large')
     expect.match(store.run([...[...'aabcd'].map(expire), { op: 'persist', key: key('e') }, get('a')]), /^r5: /)
@@ -188,7 +188,7 @@ suite('a transaction', ({ test }) => {
     expect.is(
       [...keys].filter(({ stored, now }) => Object.hasOwn(stored ?? {}, 'value') || Object.hasOwn(now ?? {}, 'value'))
         .length,
-      4
+      8
     )
     expect.match(
       store.run([get('a23'), ...names.map((name): Operation => ({ op: 'delete', key: key(name) }))], { checks }),

@@ -108,7 +108,7 @@ suite('the queue commands', ({ test }) => {
 
   test('bound their replies, and touch few records of a backlog', () => {
     const store = new QueueStore()
-    for (const id of 'abc') store.send(`ADD 0 1 0 ${id} ${'1'.repeat(200_000)}`)
+    for (const id of 'abc') store.send(`ADD 0 1 0 ${id} ${'1'.repeat(100_000)}`)
     expect.equal([store.claim('t'), store.claim('t')], [['a', 'b'], ['c']])
     store.send(`ADD 0 1 0 ${Array.from({ length: 4000 }, (_, id) => `${id} 1`).join(' ')}`)
     expect.is(store.claim('t').length, 256)

@@ -119,7 +119,7 @@ suite('transport channels', ({ test, afterEach }) => {
     await connect(a, b)
     a.transport.send(b.peer, 'replication', bytes('first'))
     await until('the stream is open', () => framesOf(b).includes('first'))
-    const frame = Buffer.alloc(4_000_000)
+    const frame = Buffer.alloc(5_800_000)
     expect.is(a.transport.fullestQueue().used, 0)
     a.transport.send(b.peer, 'replication', frame)
     expect.ok(a.transport.fullestQueue().used > frame.length / 2)

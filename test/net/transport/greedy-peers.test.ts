@@ -45,8 +45,8 @@ suite("a peer that tries to fill a node's memory", ({ test, afterEach }) => {
       node.transport.send(peer, 'cluster', Uint8Array.of(1))
       return node.transport.counters().framesDropped - before
     }
-    expect.equal([dropped(greedy, 15), dropped(other, 1), dropped(member, 15)], [2, 1, 0])
-    await until('the frames arrive', () => greedy.of('frame').length === 14)
+    expect.equal([dropped(greedy, 20), dropped(other, 1), dropped(member, 20)], [2, 1, 0])
+    await until('the frames arrive', () => greedy.of('frame').length === 19)
     expect.is(dropped(other, 1), 0)
   })
 

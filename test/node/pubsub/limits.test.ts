@@ -43,9 +43,9 @@ suite('the limits of publish/subscribe', ({ test }) => {
     )
   })
 
-  test('reject a payload above 1 MiB', () => {
+  test('reject a payload above 8 MiB', () => {
     const kinds: string[] = []
-    for (const size of [2 ** 20, 2 ** 20 + 1]) {
+    for (const size of [2 ** 23, 2 ** 23 + 1]) {
       const publication = { kind: 'channel', channel: Buffer.from('c'), payload: Buffer.alloc(size) } as const
       lonePubSub().publish(publication, { timeoutMs: 1 }, ({ kind }) => kinds.push(kind))
     }

@@ -1,3 +1,4 @@
+import { VALUE_BYTES_MAX } from '../../../src/ports/index.js'
 import type { NodeOrigin, PartitionReport } from '../../../src/ports/index.js'
 import { calmLink } from '../../../sim/network/link-options.js'
 import { namedOrigin } from '../../../sim/world/identities.js'
@@ -57,6 +58,29 @@ suite('large values over slow links', ({ test }) => {
     expect.ok(acknowledged >= 3 * WRITERS, `${acknowledged} were acknowledged`)
     const copies = sentBytes / (acknowledged * VALUE.length)
     expect.ok(copies <= 1.1 * FOLLOWERS, `${copies.toFixed(2)} bytes were sent for each acknowledged one`)
+    expect.is(world.node('a').driver?.partitions()[0]?.term, term)
+  })
+
+  test('the largest values at 100 Mbit/s, without pause, change no master and fail no small write', async () => {
+    const world = new World({ seed: 'largest values' })
+    for (const name of NAMES) world.add(name, originOf(1))
+    for (const name of NAMES) world.start(name)
+    expect.ok(await world.until(() => world.node('a').driver?.partitions()[0]?.role === 'master', 30_000))
+    await world.run(2000)
+    const term = world.node('a').driver?.partitions()[0]?.term
+    world.network.setDefault({ ...calmLink, bandwidth: 12_500_000 })
+    const outcomes = new Map<string, number>()
+    const write = (name: string, key: string, value: Uint8Array): void => {
+      world.node(name).write({ op: 'set', key: Buffer.from(key), value }, { timeoutMs: 5000 }, ({ kind }) => {
+        outcomes.set(`${key} ${kind}`, (outcomes.get(`${key} ${kind}`) ?? 0) + 1)
+        write(name, key, value)
+      })
+    }
+    write('b', 'large', new Uint8Array(VALUE_BYTES_MAX))
+    for (const name of NAMES) write(name, 'small', Buffer.from(name))
+    await world.run(12_000)
+    expect.equal([...outcomes.keys()].sort(), ['large set', 'small set'])
+    expect.ok(outcomes.get('large set')! >= 5, JSON.stringify([...outcomes]))
     expect.is(world.node('a').driver?.partitions()[0]?.term, term)
   })
 

@@ -229,7 +229,7 @@ suite('a gateway', ({ test }) => {
   for (const [bytesPerMs, resentMs, when] of [
     [0, 1000, 'after a second if nothing arrives'],
     [500, undefined, 'not while its value may be arriving'],
-    [8000, 4500, 'once more has arrived than can be in front of its value']
+    [10_300, 4500, 'once more has arrived than can be in front of its value']
   ] as const) {
     // A read-write transaction must not be resent sooner than a read. The master does not keep large results, so it
     // could not return them in response to the duplicate.

@@ -108,7 +108,7 @@ suite('contention between watches', ({ test }) => {
       computeMemoryBudgets(MEMORY_BYTES_MIN)
     )
     const world = await startGrownCluster('crowd-memory', 'a', 1, { tuning: { watchQueuesBytesMax, watchesBytesMax } })
-    const slow = Array.from({ length: 7 }, (_, i) => new WatchClient(world, [prefix('', i + 1)]))
+    const slow = Array.from({ length: 9 }, (_, i) => new WatchClient(world, [prefix('', i + 1)]))
     for (const [i, client] of slow.entries()) {
       client.capacity = 1
       await client.open('a')
@@ -123,7 +123,7 @@ suite('contention between watches', ({ test }) => {
     expect.equal(
       slow.flatMap(({ ended }) => ended?.code ?? []),
       ['reader_too_slow', 'reader_too_slow'],
-      'five events of 3 MiB fit'
+      'seven events of 3 MiB fit'
     )
     const targets = Array.from({ length: 1000 }, (_, i) => oneKey(`${i}`.padEnd(1024)))
     const firsts = []

@@ -79,7 +79,7 @@ suite('watches: what a reader gets', ({ test }) => {
     expect.is(client.copy.size, 0)
   })
 
-  test('the previous values of one event are left out beyond 3 MiB, so that it fits in a frame', async () => {
+  test('the previous values of one event are left out beyond 8 MiB, so that it fits in a frame', async () => {
     const world = await startGrownCluster('watch-previous', 'ab', 2, { replicas: 1 })
     const keys = Array.from({ length: 9 }, (_, i) => `${i}`)
     for (const key of keys) await transact(world, 'a', 1, [setOf(key, 'x'.repeat(KIB * KIB))])
@@ -97,7 +97,7 @@ suite('watches: what a reader gets', ({ test }) => {
       await client.waitForChanges(9)
       expect.equal(
         client.changes.map(({ previous, isPreviousOmitted }) => previous?.length ?? isPreviousOmitted),
-        keys.map((_, i) => (i < 3 ? KIB * KIB : true))
+        keys.map((_, i) => (i < 8 ? KIB * KIB : true))
       )
     }
   })

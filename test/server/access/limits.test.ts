@@ -174,14 +174,14 @@ suite('a client that has taken all of a budget', ({ test }) => {
   test('for bodies gets 429, while another token is served', () =>
     withAuth({ http: { bodiesBytesMax: 100_000 } }, async ({ limits, port, grant, send }) => {
       const [greedy, modest] = [grant('greedy', ALL), grant('modest', ALL)]
-      const slow = new RawHttpClient(port).send(put(greedy, 'slow', 100_000, 'v'.repeat(99_000)))
+      const slow = ['a', 'b'].map((key) => new RawHttpClient(port).send(put(greedy, key, 50_000, 'v'.repeat(49_500))))
       await until(
         'the budget is used up',
         () => limits.getOrAddClient('the token greedy').held[RESOURCES.bodyBytes] === 99_000
       )
       expect.match(await send('PUT /v1/kv/a', greedy, 'v'.repeat(6000)), /^429/)
       expect.match(await send('PUT /v1/kv/a', modest, 'v'.repeat(6000)), /^201/)
-      slow.close()
+      for (const each of slow) each.close()
     }))
 
   test('for responses is not told that a batch has changed nothing, if it has, and loses no popped element', () =>

@@ -69,8 +69,8 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
     expect.is(response.status, 200)
   })
 
-  test('a value of 1 MiB is accepted, even if every byte is escaped; one byte more is rejected', async () => {
-    const largest = 1024 * 1024
+  test('a value of 8 MiB is accepted, even if every byte is escaped; one byte more is rejected', async () => {
+    const largest = 8 * 1024 * 1024
     const type = { 'content-type': 'application/x-www-form-urlencoded' }
     const key = '%6b'.repeat(1024)
     expect.is((await set(`key=${key}&value=${'%FF'.repeat(largest)}`, type)).status, 200)
@@ -78,13 +78,13 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
     expect.is(read.length, largest)
     expect.ok(read.equals(Buffer.alloc(largest, 0xff)))
     expect.is((await set(`key=raw&value=${'x'.repeat(largest)}`, type)).status, 200)
-    const json = JSON.stringify({ key: 'json', value: '\u0000'.repeat(largest) })
+    const json = JSON.stringify({ key: 'json', value: '\n'.repeat(largest) })
     expect.is((await set(json, { 'content-type': 'application/json' })).status, 200)
     const tooLarge = await set(`key=raw&value=${'x'.repeat(largest + 1)}`, type)
     expect.is(tooLarge.status, 413)
     const error = errorOf(await tooLarge.text())
     expect.is(error.code, 'value_too_large')
-    expect.match(error.message, '1048576')
+    expect.match(error.message, '8388608')
   })
 
   test('a JSON body can contain text or base64, and a JSON response says which it contains', async () => {

@@ -276,7 +276,7 @@ suite('errors', ({ test, before, after, beforeEach }) => {
       [post('/set', 'key=a&value=1', { 'Content-Type': 'text/plain' }), 415],
       [post('/nowhere', 'key=a&value=1'), 404],
       [post('/get?key=a', 'key=a&value=1'), 405],
-      [post('/set', `key=a&value=${'x'.repeat(1024 * 1024 + 1)}`), 413],
+      [post('/set', `key=a&value=${'x'.repeat(8 * 1024 * 1024 + 1)}`), 413],
       ['GET /get?key=%ZZ HTTP/1.1\r\nHost: x\r\n\r\n', 400],
       ['GET /get?key=zz HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\nbody', 404],
       [post('/set', 'key=a&value=1'), 200]

@@ -240,8 +240,10 @@ suite('a malformed request', ({ test }) => {
 suite('request bodies that are too large', ({ test }) => {
   test('are rejected because of the announced length, before they are read', () =>
     withFixture({ lingerMs: 50 }, async ({ port, node }) => {
-      const client = new RawHttpClient(port).send(`POST /set HTTP/1.1\r\nHost: x\r\nContent-Length: ${4 * MIB}\r\n\r\n`)
-      expect.match(await expectRejected(client, 413, 'body_too_large'), String((MIB + 1024) * 3 + 1024))
+      const client = new RawHttpClient(port).send(
+        `POST /set HTTP/1.1\r\nHost: x\r\nContent-Length: ${25 * MIB}\r\n\r\n`
+      )
+      expect.match(await expectRejected(client, 413, 'body_too_large'), String((8 * MIB + 1024) * 3 + 1024))
       const huge = new RawHttpClient(port).send(
         'POST /set HTTP/1.1\r\nHost: x\r\nContent-Length: 9007199254740993\r\n\r\n'
       )
@@ -255,7 +257,7 @@ suite('request bodies that are too large', ({ test }) => {
     withFixture({}, async ({ port }) => {
       const client = new RawHttpClient(port)
       client.socket.pause()
-      client.send(`POST /set HTTP/1.1\r\nHost: x\r\nContent-Length: ${16 * MIB}\r\n\r\n`, Buffer.alloc(16 * MIB, 'x'))
+      client.send(`POST /set HTTP/1.1\r\nHost: x\r\nContent-Length: ${32 * MIB}\r\n\r\n`, Buffer.alloc(32 * MIB, 'x'))
       await until('everything is sent', () => client.socket.writableLength === 0 || client.socket.destroyed)
       client.socket.resume()
       await expectRejected(client, 413, 'body_too_large')
@@ -276,7 +278,7 @@ suite('request bodies that are too large', ({ test }) => {
     withFixture({ lingerMs: 50 }, async ({ port, node }) => {
       const client = new RawHttpClient(port).send('POST /set HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n')
       const chunk = Buffer.concat([Buffer.from('100000\r\n'), Buffer.alloc(MIB, 'x'), Buffer.from('\r\n')])
-      client.send(chunk, chunk, chunk, chunk)
+      client.send(...Array<Buffer>(25).fill(chunk))
       await expectRejected(client, 413, 'body_too_large')
       expect.is(node.calls.length, 0)
     }))
@@ -343,7 +345,7 @@ suite('Expect: 100-continue', ({ test }) => {
 
   test('is rejected at once if the request is invalid, and the connection ends, because the client may still send the body', () =>
     withFixture({ lingerMs: 50 }, async ({ port }) => {
-      await expectRejected(new RawHttpClient(port).send(expecting('/set', 4 * MIB)), 413, 'body_too_large')
+      await expectRejected(new RawHttpClient(port).send(expecting('/set', 25 * MIB)), 413, 'body_too_large')
       await expectRejected(new RawHttpClient(port).send(expecting('/nowhere', 13)), 404, 'route_unknown')
       await expectRejected(new RawHttpClient(port).send(expecting('/get', 13)), 405, 'method_not_allowed')
     }))

@@ -70,15 +70,17 @@ suite('the memory of request bodies', ({ test }) => {
       await untilStatus(fixture, 6000, 429)
       first.close()
       await untilStatus(fixture, 9000, 200)
-      expect.is(await trySet(fixture, 10_001), 429)
-      expect.is(await trySet(fixture, 10_000), 200)
     }))
 
-  test('is not reserved for a body that could never fit, which gets 413', () =>
-    withFixture({ bodiesBytesMax: 300_000 }, async (fixture) => {
-      const client = new RawHttpClient(fixture.port).send(setOf(300_001).subarray(0, 1000))
-      expect.is((await client.readResponse()).status, 413)
-      client.close()
+  test('takes one body that is larger than the limit at a time, and small ones beside it', () =>
+    withFixture({ bodiesBytesMax: 10_000 }, async (fixture) => {
+      const request = setOf(30_000)
+      const first = new RawHttpClient(fixture.port).send(request.subarray(0, request.length - 1))
+      await untilStatus(fixture, 30_000, 429)
+      expect.is(await trySet(fixture, 1000), 200)
+      first.send(request.subarray(request.length - 1))
+      expect.is((await first.readResponse()).status, 200)
+      first.close()
     }))
 
   test('counts until the request has completed, even if the client disconnects earlier', () =>

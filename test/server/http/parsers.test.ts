@@ -116,14 +116,14 @@ suite('fields', ({ test }) => {
     }
   })
 
-  test('a value has 0 to 1 MiB of any bytes', () => {
+  test('a value has 0 to 8 MiB of any bytes', () => {
     expect.instance(checkValue(Buffer.alloc(0)), Buffer)
-    expect.instance(checkValue(Buffer.alloc(1024 * 1024, 0xff)), Buffer)
+    expect.instance(checkValue(Buffer.alloc(8 * 1024 * 1024, 0xff)), Buffer)
     expect.is(rejection(checkValue(undefined))['field'], 'value')
-    expect.equal(rejection(checkValue(Buffer.alloc(1024 * 1024 + 1))), {
+    expect.equal(rejection(checkValue(Buffer.alloc(8 * 1024 * 1024 + 1))), {
       code: 'value_too_large',
-      sizeBytes: 1048577,
-      sizeBytesMax: 1048576
+      sizeBytes: 8388609,
+      sizeBytesMax: 8388608
     })
   })
 

@@ -316,7 +316,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
   test('a batch that is not atomic reads no more than an atomic one', async () => {
     fixture.node.scripted.onCall = (call) => {
       if (call.call === 'transact')
-        call.respond(committed({ kind: 'value', value: Buffer.alloc(1024 * 1024, 'v'), revision: toRevision(1) }))
+        call.respond(committed({ kind: 'value', value: Buffer.alloc(2 * 1024 * 1024, 'v'), revision: toRevision(1) }))
     }
     const response = await fetch(
       `${fixture.url}/v1/batch`,
@@ -421,7 +421,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
         'Idempotency-Key: must have 1 to 128 bytes'
       ],
       ['/v1/kv/a', { method: 'PUT', body: 'x', headers: { 'content-encoding': 'gzip' } }, 415, 'gzip'],
-      ['/v1/kv/a', { method: 'PUT', body: 'v'.repeat(1024 * 1024 + 1) }, 413, '1048576'],
+      ['/v1/kv/a', { method: 'PUT', body: 'v'.repeat(8 * 1024 * 1024 + 1) }, 413, '8388608'],
       ['/v1/batch', batchOf({ operations: [get] }, { 'if-match': '"1"' }), 400, 'If-Match: has no meaning here'],
       [
         '/v1/batch',
@@ -505,10 +505,10 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
       [
         '/v1/batch',
         batchOf({
-          operations: Array.from({ length: 4 }, () => ({ op: 'set', key: 'a', value: 'v'.repeat(1024 * 1024) }))
+          operations: Array.from({ length: 9 }, () => ({ op: 'set', key: 'a', value: 'v'.repeat(1024 * 1024) }))
         }),
         413,
-        'at most 4194304'
+        'at most 8454144'
       ]
     ]
     for (const [path, init, status, message] of table) {

@@ -163,11 +163,11 @@ const DIALOGUES: Readonly<Record<string, Readonly<Record<string, Dialogue>>>> = 
     ]
   },
   'unlike Redis 7.0, Redis 8.8 and Valkey 9.1': {
-    'a bitmap ends at offset 8,388,607': [
-      ['SETBIT b 8388607 1', '0'],
-      ['SETBIT b 8388608 1', /^-LIMIT/],
-      ['BITFIELD b SET u8 0 1 SET u2 8388607 0', /^-LIMIT/],
-      ['BITPOS b 1', '8388607'],
+    'a bitmap ends at offset 67,108,863': [
+      ['SETBIT b 67108863 1', '0'],
+      ['SETBIT b 67108864 1', /^-LIMIT/],
+      ['BITFIELD b SET u8 0 1 SET u2 67108863 0', /^-LIMIT/],
+      ['BITPOS b 1', '67108863'],
       ['GETBIT b 4294967295', '0'],
       ['GETBIT b 4294967296', /^-ERR bit offset/]
     ],

@@ -146,7 +146,7 @@ suite('MONITOR', ({ test }) => {
     }))
 
   test('disconnects a monitor that does not read', () =>
-    withRedis({ repliesBytesMax: 2 ** 20 }, async ({ connect, redis, log }) => {
+    withRedis({ messagesBytesMax: 2 ** 19 }, async ({ connect, redis, log }) => {
       const [monitor, client] = [connect(), connect()]
       await monitor.call('MONITOR')
       monitor.socket.pause()

@@ -53,7 +53,7 @@ let shared: DelayedReplyNode | undefined
 async function withNode(body: (guarded: AuthFixture, node: DelayedReplyNode) => Promise<void>): Promise<void> {
   const node = (shared ??= new DelayedReplyNode((await startInterceptingNode()).world))
   let ended: AuthFixture | undefined
-  await withAuth({ node, trusts: 'local', redis: { repliesBytesMax: 4 * MIB } }, (guarded) =>
+  await withAuth({ node, trusts: 'local', redis: { messagesBytesMax: 2 * MIB } }, (guarded) =>
     body((ended = guarded), node)
   )
   expect.is(ended?.redis.held.replyBytes, 0)

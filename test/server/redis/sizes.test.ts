@@ -36,15 +36,17 @@ suite('the limits of a step', ({ test, before, after, beforeEach }) => {
     ])
   })
 
-  for (const copyCount of [0, 4, 8])
-    test(`${copyCount} MiB of effects leave ${8 - copyCount} MiB for the reply`, async () => {
-      await client.call(['SET', 'a', VALUE])
-      const commands = ['INCR n', ...times(8, (at) => (at < copyCount ? `COPY a k${at}` : 'GET a'))]
-      const rejection = await transact(client, [...commands, `GETRANGE a 1 ${64 * KIB}`])
-      expect.match(rejection, /^-LIMIT .* more than 8 MiB; nothing was changed/)
-      expect.is(await client.call('DBSIZE'), '1')
-      expect.match(await transact(client, [...commands, `GETRANGE a 1 ${63 * KIB}`]), /^\[1, /)
-    })
+  test('a write may change 8 MiB, and return as much', async () => {
+    await client.call(['SET', 'a', VALUE])
+    const commands = ['INCR n', ...times(8, (at) => `COPY a k${at}`), ...times(8, () => 'GET a')]
+    for (const [more, error] of [
+      ['COPY a more', /^-LIMIT .* changes more than 8 MiB; nothing was changed/],
+      [`GETRANGE a 1 ${64 * KIB}`, /^-LIMIT the reply .* more than 8 MiB; nothing was changed/]
+    ] as const)
+      expect.match(await transact(client, [...commands, more]), error)
+    expect.is(await client.call('DBSIZE'), '1')
+    expect.match(await transact(client, [...commands, `GETRANGE a 1 ${63 * KIB}`]), /^\[1, /)
+  })
 
   test('a read may return 8 MiB', async () => {
     await client.call(['SET', 'a', VALUE])

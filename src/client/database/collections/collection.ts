@@ -14,8 +14,6 @@ import type { View } from '../view.js'
 
 /** The number of elements that an iteration requests at once. */
 export const PAGE_ELEMENT_COUNT = 256
-/** The smallest page. This many elements of any size fit. */
-const SMALL_PAGE_ELEMENT_COUNT = 4
 
 /** A command's name, and the arguments that follow its key. */
 type Words<Argument> = readonly [name: string, ...Argument[]]
@@ -96,7 +94,7 @@ export class Collection<Value, Key, InTransaction extends boolean> {
 
   /** Reads a page of an iteration, which shrinks if its elements are too large for one reply. */
   async readPage(
-    page: { count: number; isContinued?: boolean },
+    page: { count: number; countMin?: number; isContinued?: boolean },
     build: () => Words<Bytes>,
     options: CallOptions | undefined
   ): Promise<readonly RawReply[]> {
@@ -107,8 +105,9 @@ export class Collection<Value, Key, InTransaction extends boolean> {
         return elements
       } catch (error) {
         const mayBeTooLarge = error instanceof GoKeyDbError && error.code === 'invalid_argument'
-        if (!mayBeTooLarge || page.count <= SMALL_PAGE_ELEMENT_COUNT) throw error
-        page.count = Math.max(SMALL_PAGE_ELEMENT_COUNT, page.count >> 3)
+        const { countMin = 1 } = page
+        if (!mayBeTooLarge || page.count <= countMin) throw error
+        page.count = Math.max(countMin, page.count >> 3)
       }
     }
   }

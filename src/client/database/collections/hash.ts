@@ -8,7 +8,7 @@ const checkField = (given: unknown): Bytes => checkValue('field', given)
 
 /**
  * A Redis hash: fields with values, under one key. `db.hash(key)` makes one, whose values have the type of that view.
- * A field and its value together may have 1 MiB.
+ * A field and its value together may have 8 MiB.
  */
 export class Hash<Value = string, Input = Value, Key = string, InTransaction extends boolean = false> {
   readonly #collection: Collection<Value, Key, InTransaction>

@@ -69,7 +69,7 @@ export class Queue<Data = unknown, Input = Data, Tx = Transaction> {
   }
 
   /**
-   * Adds a job, whose data is stored as up to 1 MiB of JSON.
+   * Adds a job, whose data is stored as up to 8 MiB of JSON.
    * @returns the job's id
    * @throws {GoKeyDbError} `invalid_argument` if the data does not fit the schema
    */

@@ -112,7 +112,7 @@ export function ranks(start: number, stop: number, size: number): readonly [from
  * @throws {LimitError} before building any, if that many elements cannot fit into the size limit of a reply
  */
 export function buildList<Element>(length: number, elementAt: (at: number) => Element): Element[] {
-  if (length * ELEMENT_BYTES_MIN > STEP_OUTPUT_BYTES_MAX.read) throw replyTooLarge(STEP_OUTPUT_BYTES_MAX.read)
+  if (length * ELEMENT_BYTES_MIN > STEP_OUTPUT_BYTES_MAX) throw replyTooLarge(STEP_OUTPUT_BYTES_MAX)
   const elements: Element[] = []
   for (let at = 0; at < length; at++) elements.push(elementAt(at))
   return elements

@@ -1,5 +1,5 @@
 /** The commands that deliver a stream's entries to the consumers of a group, and that acknowledge them. */
-import { STEP_OUTPUT_BYTES_MAX } from '../../../../protocols/kv/index.js'
+import { STEP_OUTPUT_BYTES_MAX, VALUE_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, SYNTAX } from '../errors.js'
 import { inPairs, NO_ARRAY } from '../reply.js'
@@ -18,7 +18,7 @@ import { readArguments } from './stream-reads.js'
 /** The most entries that `XREADGROUP` returns without `COUNT`. */
 const DEFAULT_READ_COUNT = 10_000
 /** A reply gets no further entry once it has about this many bytes, so that no backlog exceeds a step's limits. */
-const REPLY_BYTES_TARGET = STEP_OUTPUT_BYTES_MAX.write / 2
+const REPLY_BYTES_TARGET = STEP_OUTPUT_BYTES_MAX / 2
 /** Upper bounds on the bytes of overhead in the reply and the Raft log: per stream entry, and per field or value. */
 const OVERHEAD_BYTES = { entry: 160, string: 12 } as const
 /** Redis' limits for `XAUTOCLAIM`: default and maximum `COUNT`. It scans at most `attempts` × `COUNT` entries. */
@@ -32,9 +32,12 @@ const MEANINGLESS_ID =
 class ReplyPage {
   readonly entries: Reply[] = []
   bytes = 0
+  readonly #otherBytes: number
   readonly #limits: { readonly count: number; readonly bytes: number }
 
-  constructor(limits: { readonly count: number; readonly bytes: number }) {
+  /** @param otherBytes the bytes that the reply already has */
+  constructor(limits: { readonly count: number; readonly bytes: number }, otherBytes = 0) {
+    this.#otherBytes = otherBytes
     this.#limits = limits
   }
 
@@ -42,11 +45,17 @@ class ReplyPage {
     return this.entries.length >= this.#limits.count || this.bytes >= this.#limits.bytes
   }
 
-  /** @param fields `NO_ARRAY` for a deleted entry, or undefined to reply with the id alone */
-  add(id: StreamId, fields: ByteString[] | typeof NO_ARRAY | undefined): void {
+  /**
+   * @param fields `NO_ARRAY` for a deleted entry, or undefined to reply with the id alone
+   * @returns false, without adding it, if the entry would make a reply with other entries too large
+   */
+  add(id: StreamId, fields: ByteString[] | typeof NO_ARRAY | undefined): boolean {
+    let bytes = this.bytes + OVERHEAD_BYTES.entry
+    if (Array.isArray(fields)) for (const { length } of fields) bytes += OVERHEAD_BYTES.string + length
+    if (this.#otherBytes + this.bytes > 0 && this.#otherBytes + bytes > VALUE_SIZE_BYTES_MAX) return false
     this.entries.push(fields === undefined ? idText(id) : [idText(id), fields])
-    this.bytes += OVERHEAD_BYTES.entry
-    if (Array.isArray(fields)) for (const { length } of fields) this.bytes += OVERHEAD_BYTES.string + length
+    this.bytes = bytes
+    return true
   }
 }
 
@@ -69,9 +78,11 @@ function deliverNew(delivery: Delivery, needsAck: boolean, context: Context): vo
   beginWrite(context)
   const ids: StreamId[] = []
   for (let rank = stream.entries.size - unreadCount; rank < stream.entries.size && !page.isFull; rank++) {
-    ids.push(stream.entries.keyAt(rank))
-    page.add(ids.at(-1)!, stream.fieldsAt(rank))
+    const id = stream.entries.keyAt(rank)
+    if (!page.add(id, stream.fieldsAt(rank))) break
+    ids.push(id)
   }
+  if (ids.length === 0) return
   group.position = advancePosition(group.position, ids, stream)
   const deliveredMs = deliveryTimeMs(context)
   if (needsAck) group.putPending(ids.map((id) => ({ id, owner: consumer.serial, deliveredMs, deliveryCount: 1 })))
@@ -84,7 +95,7 @@ function deliverPending(delivery: Delivery, afterId: StreamId, context: Context)
   for (const pending of group.scanPending(consumer, above(afterId))) {
     if (page.isFull) break
     const rank = group.stream.find(pending.id)
-    page.add(pending.id, rank === undefined ? NO_ARRAY : group.stream.fieldsAt(rank))
+    if (!page.add(pending.id, rank === undefined ? NO_ARRAY : group.stream.fieldsAt(rank))) break
     if (rank === undefined) continue
     beginWrite(context)
     delivered.push({ ...pending, deliveredMs: deliveryTimeMs(context), deliveryCount: pending.deliveryCount + 1 })
@@ -135,7 +146,7 @@ function readGroup(_key: ByteString, args: Args, context: Context): Reply {
   const flat: Reply[] = []
   let bytes = 0
   for (const { key, group, afterId } of reads) {
-    const page = new ReplyPage(limits)
+    const page = new ReplyPage(limits, afterId === undefined ? bytes : 0)
     const delivery = { group, consumer: findOrAddConsumer(group, consumerName, context), page }
     // Return pending entries even if the reply is already large: an empty list would tell the client that it has none.
     if (afterId !== undefined) deliverPending(delivery, afterId, context)
@@ -243,10 +254,12 @@ function autoClaim(_key: ByteString, args: Args, context: Context): Reply {
     if (rank === undefined) {
       deleted.push(pending)
       page.bytes += OVERHEAD_BYTES.entry
-    } else {
+    } else if (page.add(id, isJustId ? undefined : group.stream.fieldsAt(rank))) {
       const deliveryCount = pending.deliveryCount + Number(!isJustId)
       claimed.push({ id, owner: consumer.serial, deliveredMs: deliveryTimeMs(context), deliveryCount })
-      page.add(id, isJustId ? undefined : group.stream.fieldsAt(rank))
+    } else {
+      cursor = id
+      break
     }
   }
   group.deletePending(deleted)

@@ -13,7 +13,7 @@ import type { Args, Command, Context } from './command.js'
 
 /** The most jobs in a reply. Their tokens must fit into the 64 KiB by which a step may grow a full disk. */
 const PAGE_JOB_COUNT_MAX = 256
-/** A reply takes no further job once it has this many bytes. */
+/** A reply has at most this many bytes of jobs, or one job. */
 const PAGE_BYTES = 256 * 1024
 const TOKEN_BYTES_MAX = 64
 /** A job fails when its lease has expired this often: it probably crashes its workers. */
@@ -62,10 +62,11 @@ function claim(queue: JobQueue, [token = '', lease, count]: Args, context: Conte
   const claimed: Array<[ByteString, JobState]> = []
   const page: Reply[] = []
   let left = Math.min(countMax, waiting.rankOfScore(timeMs, true))
-  for (let bytes = 0; left > 0 && bytes < PAGE_BYTES; left--) {
+  for (let bytes = 0; left > 0; left--) {
     const id = waiting.memberAt(claimed.length)
     const data = queue.jobs.get(id)
     bytes += id.length + (data?.length ?? 0)
+    if (bytes > PAGE_BYTES && page.length > 0) break
     if (data === undefined) queue.delete(id)
     else {
       const state = queue.readState(id)
@@ -136,11 +137,12 @@ function listFailed(queue: JobQueue, [count, ...cursor]: Args): Reply {
     rank = failed.rankOf(score, cursor[1]!)
   }
   const page: Reply[] = []
-  for (let bytes = 0; rank > 0 && page.length < countMax && bytes < PAGE_BYTES;) {
+  for (let bytes = 0; rank > 0 && page.length < countMax;) {
     const id = failed.memberAt(--rank)
     const data = queue.jobs.get(id) ?? 'null'
     const { failures = 0, addedAt, error = '' } = queue.readState(id)
     bytes += id.length + data.length + error.length
+    if (bytes > PAGE_BYTES && page.length > 0) break
     page.push([id, data, failures, addedAt, String(failed.scoreAt(rank)), error])
   }
   return page

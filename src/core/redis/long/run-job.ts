@@ -2,6 +2,7 @@ import { DecodeError, Prng } from '../../../base/index.js'
 import { ProgramCounters } from '../commands/command.js'
 import type { Host } from '../commands/command.js'
 import { runProgram } from '../run.js'
+import type { Conditions } from '../run.js'
 import type { ScriptEngine } from '../scripts.js'
 import { ReadClock, UnknownTimeError, writeClock } from '../storage/clocks.js'
 import { Keyspace } from '../storage/keyspace.js'
@@ -10,7 +11,7 @@ import type { JobResult, JobServer, ProgramJob } from './job.js'
 import { RemoteSource } from './remote-source.js'
 import type { KeyPlacement } from './remote-source.js'
 
-export interface JobEnvironment extends KeyPlacement {
+export interface JobEnvironment extends KeyPlacement, Pick<Conditions, 'memoryBytesMax'> {
   readonly scripts: ScriptEngine
   /**
    * Called periodically with the current step's work units. Throws to abort the step. A job has no other work budget.
@@ -61,7 +62,8 @@ export function runJob(job: ProgramJob, serve: JobServer, environment: JobEnviro
       ...job.conditions,
       isAwaited: (key) => call('isAwaited', key),
       stepWorkMax: Infinity,
-      hasWorker: false
+      hasWorker: false,
+      memoryBytesMax: environment.memoryBytesMax
     })
   } catch (error) {
     if (!(error instanceof UnknownTimeError)) throw error

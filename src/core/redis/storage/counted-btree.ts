@@ -255,7 +255,7 @@ export class CountedBTree {
     if (value.length <= INLINE_BYTES_MAX) return leafItem(key, value)
     if (value.length > TREE_RECORD_SIZE_BYTES_MAX)
       throw new LimitError(
-        `an element of ${value.length} bytes is too large: with its fields it may have about 1 MiB`,
+        `an element of ${value.length} bytes is too large: with its fields it may have about 8 MiB`,
         'divide it'
       )
     const id = this.#newId()

@@ -6,6 +6,10 @@ import { byKey } from '../storage/counted-btree.js'
 import type { Item, CountedBTree } from '../storage/counted-btree.js'
 import { COST } from '../work-meter.js'
 
+/** One iteration of a scan returns at most this many bytes, or one pair, so that it fits into a reply. */
+const SCAN_BYTES_TARGET = 4 * 1024 * 1024
+const pairBytes = ([field, value]: Pair): number => field.length + value.length
+
 /** Up to this many fields are kept in the order of their insertion, as in Redis. Applications rely on that. */
 const SMALL_COUNT_MAX = 128
 /**
@@ -128,7 +132,10 @@ export class HashTable {
     if (this.#isSorted) from = first === undefined ? size : tree.rankOf(first)
     else {
       const ranks = Array.from({ length: size }, (_, rank) => rank)
-      if ((cursor === 0 && size <= count) || ranks.every((rank) => isCompact(this.at(rank))))
+      if (cursor === 0 && size <= count) {
+        const all = ranks.map((rank) => this.at(rank))
+        if (all.reduce((sum, pair) => sum + pairBytes(pair), 0) <= SCAN_BYTES_TARGET) return { found: all, next: 0 }
+      } else if (ranks.every((rank) => isCompact(this.at(rank))))
         return { found: ranks.map((rank) => this.at(rank)), next: 0 }
       const sorted = ranks.map((rank) => ({ key: tree.keyAt(rank), rank })).sort(byKey)
       from = first === undefined ? size : sorted.filter(({ key }) => key < first).length
@@ -137,7 +144,14 @@ export class HashTable {
     const keyAt = (at: number): ByteString => tree.keyAt(rankAt(at))
     const found: Pair[] = []
     let to = from
-    while (to < size && (found.length < count || keyAt(to) === keyAt(to - 1))) found.push(this.at(rankAt(to++)))
+    for (let bytes = 0; to < size; to++) {
+      // The cursor cannot tell pairs with the same hash apart.
+      const mayEnd = to > from && keyAt(to) !== keyAt(to - 1)
+      if (mayEnd && found.length >= count) break
+      const pair = this.at(rankAt(to))
+      if ((bytes += pairBytes(pair)) > SCAN_BYTES_TARGET && mayEnd) break
+      found.push(pair)
+    }
     return { found, next: to === size ? 0 : readFixedUint(keyAt(to), 0, HASH_BYTES) }
   }
 }

@@ -9,6 +9,11 @@ const SMALL_BYTES = 16 * 1024
  * of memory for reasons that have nothing to do with writes.
  */
 const SHORT_BYTES_PER_SECOND = 1000 * 1024
+/**
+ * The most that one write counts. On a small node, a few large writes cause a memory shortage by themselves. Counted in
+ * full, they would block each other until they time out.
+ */
+const CHARGED_BYTES_MAX = 1024 * 1024
 
 /**
  * Throttles large writes while a node is short of memory. Memory budgets alone do not bound what a master
@@ -31,7 +36,7 @@ export class LargeWriteThrottle {
   admits(valueBytes: number, nowMs: number): boolean {
     if (valueBytes <= SMALL_BYTES || this.#memory?.isShort !== true) return true
     if (this.#rate.waitSeconds(0, nowMs) > 0) return false
-    this.#rate.spend(valueBytes, nowMs)
+    this.#rate.spend(Math.min(valueBytes, CHARGED_BYTES_MAX), nowMs)
     return true
   }
 }

@@ -25,7 +25,7 @@ import type { LockWaitQueue } from './lock-wait-queue.js'
 
 /**
  * Writes wait while the transactions that are in the log, and not applied yet, touch this many bytes of stored values.
- * The reason: even a short transaction can name 256 values of 1 MiB. Each replica reads them all synchronously when it
+ * The reason: even a short transaction can name 256 values of 8 MiB. Each replica reads them all synchronously when it
  * applies the entry, and the values that are returned stay in memory as results.
  */
 const UNAPPLIED_READ_BYTES_MAX = 16 * 1024 * 1024

@@ -292,7 +292,7 @@ export class KvMachine implements KvMachineCore {
   /** Computes a transaction's result without applying it. See `KvState.evaluate`. @throws {DiskError | DecodeError} */
   evaluate(transaction: Transaction, bucket: Bucket, timeMs?: number): TransactionEvaluation {
     let readBytes = 0
-    // Load large values only up to the 4 MiB that a transaction may return. A transaction may name 256 large values,
+    // Load large values only up to the 8 MiB that a transaction may return. A transaction may name 256 large values,
     // but beyond that limit only their sizes are needed.
     return this.state.evaluate(
       transaction,

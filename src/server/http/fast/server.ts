@@ -11,7 +11,7 @@ import { HeadReader } from './head.js'
 
 /**
  * How long a client has to read its pending small responses, as a multiple of the timeout for one large response. Up to
- * 128 small responses can be pending, with 2 MiB in total, whereas a large response has at most 1 MiB.
+ * 128 small responses can be pending, with 2 MiB in total.
  */
 const SMALL_RESPONSES_TIMEOUT_FACTOR = 2
 /**

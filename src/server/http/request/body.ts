@@ -11,10 +11,12 @@ import type { HttpShared } from '../shared.js'
 const OVERHEAD_BYTES_MAX: Readonly<Record<BodyFormat, number>> = { form: 1024, json: 1024, multipart: 8192 }
 /** Maximum size of one byte of a key or value after escaping: `%XX` in a form, `\u00XX` in JSON. */
 const ESCAPED_BYTES_MAX: Readonly<Record<BodyFormat, number>> = { form: 3, json: 6, multipart: 1 }
+/** The same for a value as a whole. In JSON, only control characters take more, and base64 can carry those. */
+const VALUE_GROWTH_MAX: Readonly<Record<BodyFormat, number>> = { form: 3, json: 3, multipart: 1 }
 
-/** The limit for a body that sets one key. The largest key and value fit, even if every byte is escaped. */
+/** The limit for a body that sets one key. */
 export function setBodyBytesMax(format: BodyFormat): number {
-  return (KEY_BYTES_MAX + VALUE_BYTES_MAX) * ESCAPED_BYTES_MAX[format] + OVERHEAD_BYTES_MAX[format]
+  return keyBodyBytesMax(format) + VALUE_BYTES_MAX * VALUE_GROWTH_MAX[format]
 }
 
 /** The maximum size in bytes of a request body that contains a key but no value. */
@@ -36,18 +38,16 @@ interface BodyOwner {
 }
 
 /**
- * Reads the whole body and calls `done` with it, once. If the body exceeds `routeBytesMax` or the server's limit on the
+ * Reads the whole body and calls `done` with it, once. If the body exceeds `sizeBytesMax` or the server's limit on the
  * total size of all bodies, an error is sent instead. A body whose `Content-Length` is too large is rejected before
  * anything is read; otherwise the received bytes are counted. If the client closes the connection, the request is
  * abandoned.
  */
-export function readBody(exchange: BodyOwner, routeBytesMax: number, done: (body: Buffer) => void): void {
+export function readBody(exchange: BodyOwner, sizeBytesMax: number, done: (body: Buffer) => void): void {
   const { request } = exchange
-  // Caps the route's limit at the total body budget. A larger body could never be accepted, so it gets 413 rather than
-  // 429.
-  const sizeBytesMax = Math.min(routeBytesMax, exchange.shared.bodies.max)
   // Without a `Content-Length`, the number is NaN, so the comparison is false.
-  if (Number(request.headers['content-length']) > sizeBytesMax) {
+  const announcedBytes = Number(request.headers['content-length'])
+  if (announcedBytes > sizeBytesMax) {
     exchange.rejectBody(sizeBytesMax)
     return
   }
@@ -69,7 +69,7 @@ export function readBody(exchange: BodyOwner, routeBytesMax: number, done: (body
       if (exchange.queueBody()) return request.unshift(chunk)
     }
     if (!exchange.reserveBodyBytes(chunk.length)) return
-    body = body === undefined ? chunk : append(body, length, chunk)
+    body = body === undefined ? chunk : append(body, length, chunk, announcedBytes || sizeBytesMax)
     length += chunk.length
   })
   request.on('end', () => {
@@ -89,13 +89,13 @@ export function readBody(exchange: BodyOwner, routeBytesMax: number, done: (body
  * Appends to a buffer that doubles when it is full. A list of chunks would cost a hundred bytes per chunk, and a
  * hostile client can send chunks of one byte.
  */
-function append(body: Buffer, length: number, chunk: Buffer): Buffer {
+function append(body: Buffer, length: number, chunk: Buffer, sizeBytesMax: number): Buffer {
   const needed = length + chunk.length
   if (needed <= body.length) {
     chunk.copy(body, length)
     return body
   }
-  const grown = Buffer.allocUnsafe(needed * 2)
+  const grown = Buffer.allocUnsafe(Math.max(needed, Math.min(sizeBytesMax, needed * 2)))
   body.copy(grown, 0, 0, length)
   chunk.copy(grown, length)
   return grown

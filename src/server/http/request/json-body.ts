@@ -42,7 +42,7 @@ export function withJsonBody<Parsed>(
   const contentType = exchange.header('content-type')
   const error = validateFormat('json', contentType, exchange.header('content-encoding'))
   if (error !== undefined) return exchange.fail(error.detail)
-  exchange.withBody(Math.min(sizeBytesMax, exchange.shared.bodies.max), (body) => {
+  exchange.withBody(sizeBytesMax, (body) => {
     const parsed = validateCharset(contentType, 'json', body) ?? parse(body)
     if (parsed instanceof RequestError) exchange.fail(parsed.detail)
     else use(parsed)

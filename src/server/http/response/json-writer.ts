@@ -1,6 +1,10 @@
 import { isUtf8 } from 'node:buffer'
 import { assert } from '../../../base/index.js'
 
+/** Escapes may always add this many bytes to a string, which is enough for any string of 1 MiB. */
+/** Text of up to this many bytes is sent as text, however many escapes it needs. */
+export const ALWAYS_TEXT_BYTES_MAX = 1024 * 1024
+
 const QUOTE = 0x22
 const BACKSLASH = 0x5c
 const ZERO = 0x30
@@ -159,7 +163,7 @@ export class JsonWriter {
   }
 
   /**
-   * Appends bytes as a string. If they are not UTF-8, the string has them in base64, and is followed by the field
+   * Appends bytes as a string. Unless `isJsonText`, the string has them in base64, and is followed by the field
    * `encodingField`.
    */
   string(bytes: Uint8Array, encodingField: string): this {
@@ -186,6 +190,7 @@ export class JsonWriter {
    */
   #escaped(bytes: Uint8Array, encodingField: string): this {
     const { length } = bytes
+    if (length > ALWAYS_TEXT_BYTES_MAX && !isJsonText(bytes)) return this.#base64(bytes, encodingField)
     let buffer = this.#buffer
     let size = this.#size
     let isText = false
@@ -232,6 +237,18 @@ export class JsonWriter {
     this.#view = undefined
     return grown
   }
+}
+
+/**
+ * Whether bytes are sent as a JSON string, not in base64: if they are UTF-8, unless they are large and more than a
+ * fifth of them are control characters, which take up to six bytes each.
+ */
+export function isJsonText(bytes: Uint8Array): boolean {
+  if (!isUtf8(bytes)) return false
+  if (bytes.length <= ALWAYS_TEXT_BYTES_MAX) return true
+  let controlCount = 0
+  for (let at = 0; at < bytes.length; at++) if (bytes[at]! < 0x20) controlCount++
+  return 5 * controlCount <= bytes.length
 }
 
 /** Writes the four hex digits of a control character, and returns their end. */

@@ -78,7 +78,7 @@ export const blocksRoutes: Route[] = [
       )
     },
     handle(exchange, { session, timeout: timeoutMs }) {
-      exchange.withBody(Math.min(BLOCKS_BODY_BYTES_MAX, exchange.shared.bodies.max), (body) => {
+      exchange.withBody(BLOCKS_BODY_BYTES_MAX, (body) => {
         let blocks: SentBlock[]
         try {
           blocks = decodeSentBlocks(body)

@@ -11,7 +11,7 @@ export const base64 = (field: string): s.Schema =>
     )
   )
 export const keyInJson = { key: s.string('1 to 1024 bytes.'), keyEncoding: base64('key') }
-export const valueInJson = { value: s.string('Up to 1 MiB.'), encoding: base64('value') }
+export const valueInJson = { value: s.string('Up to 8 MiB.'), encoding: base64('value') }
 export const optionalValue = { ...valueInJson, value: s.optional(valueInJson.value) }
 export const collectionType = s.described(
   s.picklist(...VALUE_TYPES.slice(1)),

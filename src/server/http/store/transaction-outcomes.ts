@@ -1,5 +1,4 @@
 /** Executes a transaction of either kind, and converts its outcome to JSON or to an error. */
-import { isUtf8 } from 'node:buffer'
 import { INVALID_REASONS, isReadOnly } from '../../../../protocols/kv/index.js'
 import type { InvalidReason, OperationResult, Transaction } from '../../../../protocols/kv/index.js'
 import type { KvErrorDetail, Revision } from '../../../base/index.js'
@@ -9,7 +8,7 @@ import { type CommandResult, decodeCommandResponse } from '../../commands/index.
 import type { BaseExchange } from '../base-exchange.js'
 import { quote } from '../request/request-error.js'
 import { errorObject } from '../response/error-status.js'
-import type { JsonWriter } from '../response/json-writer.js'
+import { ALWAYS_TEXT_BYTES_MAX, isJsonText, type JsonWriter } from '../response/json-writer.js'
 import type { TransactionRequest } from './transaction-parser.js'
 
 /** A committed transaction has neither `results` nor `replies` if they were not kept. */
@@ -146,8 +145,8 @@ function jsonOf(reply: Reply, integerJson: (integer: bigint) => unknown): unknow
   if (isList(reply)) return reply.map((each) => jsonOf(each, integerJson))
   if (typeof reply !== 'string' && 'flat' in reply) return jsonOf(reply.flat, integerJson)
   const text = typeof reply === 'string' ? reply : reply.text
-  if (!isError(reply) && !/[\x80-\xff]/.test(text)) return text
+  if (!isError(reply) && text.length <= ALWAYS_TEXT_BYTES_MAX && !/[\x80-\xff]/.test(text)) return text
   const bytes = Buffer.from(text, 'latin1')
   if (isError(reply)) return { error: bytes.toString() }
-  return isUtf8(bytes) ? bytes.toString() : { base64: bytes.toString('base64') }
+  return isJsonText(bytes) ? bytes.toString() : { base64: bytes.toString('base64') }
 }

@@ -69,7 +69,7 @@ export const transactionRoutes: Route[] = [
     need: 'read',
     summary: 'Run a transaction, or several operations at once',
     description:
-      'Up to 128 checks and 128 operations, with 4 MiB of keys and values in all. Each operation sees those before it.',
+      'Up to 128 checks and 128 operations, with 8 MiB of keys and values in all. Each operation sees those before it.',
     fields: { timeout, consistency },
     headers: { ...idempotencyHeader, ...timingHeader },
     body: { content: { 'application/json': batchSchema } },
@@ -190,7 +190,7 @@ function runAtomic(exchange: BaseExchange, request: TransactionRequest, options:
   const { client, shared } = exchange
   const isReserved = 'steps' in request && isWrite(request)
   const replyBytesMax = isReserved ? REPLY_BYTES_STEPS[attempt] : undefined
-  const heldBytes = attempt === 0 ? 0 : JSON_GROWTH_MAX * (replyBytesMax ?? STEP_OUTPUT_BYTES_MAX.write)
+  const heldBytes = attempt === 0 ? 0 : JSON_GROWTH_MAX * (replyBytesMax ?? STEP_OUTPUT_BYTES_MAX)
   if (heldBytes > 0 && !shared.responses.takeOrAll(client, heldBytes)) return exchange.fail(responsesOverloaded)
   execute(exchange, isReserved ? { ...request, replyBytesMax } : request, options, (outcome) => {
     if (heldBytes > 0) shared.responses.release(client, heldBytes)

@@ -18,7 +18,7 @@ const WATCHED_COUNT_MAX = 20_000
 const WATCHED_BYTES_MAX = 8 * 1024 * 1024
 /** What a watched key takes in memory besides two copies of its bytes. */
 const WATCHED_KEY_BYTES = 100
-/** The most reads that one `WATCH` has in flight. Each may fetch 4 MiB of values. */
+/** The most reads that one `WATCH` has in flight. Each may fetch 8 MiB of values. */
 const READ_COUNT_MAX = 8
 
 const watchedBytes = (key: Uint8Array): number => 2 * key.length + WATCHED_KEY_BYTES

@@ -1,5 +1,6 @@
 /** Long and slow links between three nodes, of which the first is the master of all partitions. */
 import assert from 'node:assert/strict'
+import { VALUE_BYTES_MAX } from '../../../../src/ports/index.js'
 import { each, sendHttp } from '../../../process/processes.js'
 import { getPartitions } from '../../../support/cluster.js'
 import { pause } from '../../../waiting.js'
@@ -72,6 +73,25 @@ export const slowLink: Fault = {
     assert.equal(await getTerms(bed), terms)
     bed.lab.repair()
     return writers.finish()
+  }
+}
+
+/** A slave forwards the large values, so they cross the master's link three times. */
+export const largestValues: Fault = {
+  name: 'at 100 Mbit/s, values of 8 MiB change no master and fail no small set',
+  async inject(run) {
+    const { bed } = run
+    await restart(bed, bed.nodes, () => {
+      for (const { number } of bed.nodes) bed.lab.slowDown(number, { kilobitsPerSecond: 100_000, queueMs: 50 })
+    })
+    const terms = await getTerms(bed)
+    const large = new Writers(run, { through: [1], sizeOf: () => VALUE_BYTES_MAX, keys: 2, mayFail: false })
+    const small = startWriters(run, [0, 1, 2], 100)
+    await run.waitFor('20 large values are written', () => large.acknowledgedCount >= 20)
+    await Promise.all([large.stop(), small.stop()])
+    assert.equal(await getTerms(bed), terms)
+    bed.lab.repair()
+    return `large: ${await large.finish()}; small: ${await small.finish()}`
   }
 }
 

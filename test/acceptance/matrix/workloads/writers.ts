@@ -10,7 +10,7 @@ import type { Clients, MatrixRun, Workload } from '../run.js'
 import { expectNoLoss } from './checkers.js'
 
 /** Every value is a part of this random text, so that none can be compressed, or mistaken for another. */
-const POOL = randomBytes(1024 * 1024).toString('base64url')
+const POOL = randomBytes(8 * 1024 * 1024).toString('base64url')
 /** The distance in `POOL` between successive values. It is prime, so that they repeat as late as possible. */
 const STRIDE = 611_953
 

@@ -275,7 +275,7 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
 
     test('if there are more bytes than a queue can hold, kv rejects new frames, and replication drops all waiting ones', async () => {
       const [a, b] = await pair()
-      const long = (number: number): Buffer => Buffer.alloc(4_000_000, number)
+      const long = (number: number): Buffer => Buffer.alloc(5_480_000, number)
       for (let i = 1; i <= 6; i++)
         for (const channel of ['kv', 'replication'] as const) a.transport.send(b.peer, channel, long(i))
       await settle(a, b, 'kv')
@@ -284,7 +284,7 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
         b
           .of('frame')
           .flatMap((frame) =>
-            frame.channel === channel && frame.payload.length === 4_000_000 ? [frame.payload[0] ?? 0] : []
+            frame.channel === channel && frame.payload.length === 5_480_000 ? [frame.payload[0] ?? 0] : []
           )
       expect.equal(firstBytes('kv'), [1, 2, 3, 4])
       expect.equal(firstBytes('replication'), [6])

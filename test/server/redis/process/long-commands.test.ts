@@ -174,14 +174,16 @@ suite('a long command on three real nodes', (hooks) => {
     ])
   })
 
-  test('changes at most 100,000 keys, and LCS has its own limit', async () => {
+  test('changes as many keys as its memory allows, and LCS has its own limit', async () => {
     const text = (length: number): Word => 'x'.repeat(length)
     await converse(await redis(0), [
       [
-        ['EVAL', "for i = 0, 100000 do redis.call('set', 'many' .. i, 1) end", 1, 'many0'],
-        /^-LIMIT .* more than 100000 keys/
+        ['EVAL', "for i = 0, 130000 do redis.call('set', 'many' .. i, 1) end", 1, 'many0'],
+        /^-LIMIT .* more than 122333 keys .* 179 MiB of memory/
       ],
       ['EXISTS many0', '0'],
+      [['EVAL', "for i = 0, 110000 do redis.call('set', 'many' .. i, 1) end", 1, 'many0'], 'nil'],
+      ['EXISTS many110000', '1'],
       [['MSET', 'left', text(12_500), 'right', text(12_001)], '+OK'],
       ['LCS left right LEN', /^-LIMIT/]
     ])

@@ -3,12 +3,7 @@ import type { LockScope } from '../../../../core/kv/index.js'
 import { bucketOf } from '../../../../core/placement/index.js'
 import { UnknownTimeError } from '../../../../core/redis/index.js'
 import type { JobResult } from '../../../../core/redis/index.js'
-import {
-  encodeCommandEntry,
-  writeValueBytes,
-  typeOfTag,
-  VALUE_SIZE_BYTES_MAX
-} from '../../../../../protocols/kv/index.js'
+import { encodeCommandEntry, writeValueBytes, typeOfTag } from '../../../../../protocols/kv/index.js'
 import type { Program, WaitQuery } from '../../../../../protocols/kv/index.js'
 import { isReadError } from '../../../../ports/index.js'
 import type { FreeSpace } from '../../../../ports/index.js'
@@ -509,9 +504,6 @@ export class ProgramQueue {
       session.outcomes.keepsMoreOutputThan(KEPT_OUTPUT_BYTES_MAX, floor)
     )
       return reject('misrouted', 'the partition keeps too many replies that this node has not confirmed')
-    // Cap the size that a program counts against the rate limit for large writes. On a small node, a few large programs
-    // cause a memory shortage by themselves. Counted in full, they would block each other until they time out.
-    const chargedBytes = Math.min(bytes, VALUE_SIZE_BYTES_MAX)
-    return this.#limits.largeWrites.admits(chargedBytes, nowMs) ? ADMIT : SHORT_OF_MEMORY
+    return this.#limits.largeWrites.admits(bytes, nowMs) ? ADMIT : SHORT_OF_MEMORY
   }
 }
