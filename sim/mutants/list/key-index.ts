@@ -47,7 +47,7 @@ export const keyIndexMutants: readonly Mutant[] = [
     ...READ,
     id: 'index-read-misses-unflushed-keys',
     about: 'A read of the index leaves out the keys that are not on the disk yet.',
-    find: 'for (const write of writeBuffer.unflushed) add(write.bucket, write.key)',
-    replace: ''
+    find: 'if (coversBucket(buckets, write.bucket)) add(',
+    replace: 'if (write.bucket < 0) add('
   }
 ]

@@ -32,15 +32,12 @@ export interface IndexedKey {
 
 function encodeIndexKey(bucket: number, isBack: boolean, { key, generation }: IndexedKey): Buffer {
   let sizeBytes = HEAD_BYTES + key.length + (generation === 0 ? 0 : 2 + GENERATION_BYTES)
-  for (const byte of key) if (byte === 0) sizeBytes++
+  for (let at = 0; at < key.length; at++) if (key[at] === 0) sizeBytes++
   const encoded = Buffer.allocUnsafe(sizeBytes)
   encoded[0] = indexPrefix(isBack)
   encoded[1] = indexShardOf(bucket)
   let at = HEAD_BYTES
-  for (const byte of key) {
-    encoded[at++] = byte
-    if (byte === 0) encoded[at++] = 0xff
-  }
+  for (let from = 0; from < key.length; from++) if ((encoded[at++] = key[from]!) === 0) encoded[at++] = 0xff
   if (generation > 0) encoded.writeUIntBE(generation, encoded.writeUInt16BE(0, at), GENERATION_BYTES)
   return encoded
 }

@@ -1,23 +1,23 @@
 import { compareKeys } from '../../../base/index.js'
 import type { Bucket, BucketRange } from '../../../base/index.js'
-import { dataRange, INDEX_SHARD_BUCKETS } from '../../../core/disk-format/index.js'
+import { ALL_BUCKETS, dataRange, INDEX_SHARD_BUCKETS } from '../../../core/disk-format/index.js'
 import { isIndexedRecord, parseRecordKey, recordText, valueRecordKey } from '../../../core/kv/index.js'
 import type { StoredValue } from '../../../core/kv/index.js'
 import type { KeySpan } from '../../../../protocols/kv/index.js'
-import type { RangeRead, RangeResult } from '../../../ports/index.js'
+import type { KeyRange, RangeRead, RangeResult } from '../../../ports/index.js'
 import type { NodeContext } from '../../context/node-context.js'
-import { coversBucket, indexSpan, parseIndexKey } from '../../persistence/key-index.js'
+import { coversBucket, indexSpan, parseIndexKey, splitByIndexShard } from '../../persistence/key-index.js'
 import type { IndexedKey } from '../../persistence/key-index.js'
 import { recordOf } from '../../persistence/range-reader.js'
 import type { BucketRecord, RangeOutcome } from '../../persistence/range-reader.js'
 import { isInSpan } from './key-spans.js'
 
-/** The bytes that one read takes from the key index, so that one job of the disk can read all shards. */
-const INDEX_BYTES_MAX = 512 * 1024
+/** The bytes that one read takes from a shard of the key index, so that one job of the disk can read all shards. */
+const SHARD_BYTES_MAX = 512 * 1024
+const ALL_DATA: KeyRange = { from: dataRange(ALL_BUCKETS).from, to: dataRange(ALL_BUCKETS, true).to }
 
 /** A read of the first keys of a span in some buckets. The limits are those of `RangeRead`. */
 export interface SourceRead extends Pick<RangeRead, 'reverse' | 'countMax' | 'bytesMax' | 'headsSuffice'> {
-  /** For the key index, a result of `splitByIndexShard`. */
   readonly buckets: BucketRange
   /** The database's generation in each of the buckets. */
   readonly generations: readonly number[]
@@ -30,7 +30,7 @@ export interface SourceResult {
   readonly isExhausted: boolean
   /** Unless `isExhausted`, the client's key up to which the span was read. Undefined if the disk left the read out. */
   readonly after: Uint8Array | undefined
-  /** By how many records the read fell short of `countMax` because the index listed keys that did not count. */
+  /** By how many records the read fell short of `countMax`, because the index listed keys that did not count. */
   readonly skippedCount?: number
 }
 
@@ -52,6 +52,8 @@ interface LookUp {
 /**
  * Reads database 0 in key order through the key index. It lists the keys that may exist when the read begins, and then
  * looks up their records. So a key that exists throughout is found, and each value is from a moment during the read.
+ *
+ * `plan` and `done` are called as by `RangeReader.read`. If `plan` returns no read, there is no result.
  */
 export class IndexReader {
   readonly #node: Pick<NodeContext, 'ranges' | 'writeBuffer' | 'doubleBuffer'>
@@ -60,104 +62,109 @@ export class IndexReader {
     this.#node = node
   }
 
-  /** Calls `plan` and `done` as `RangeReader.read` does. */
-  read(plan: () => readonly SourceRead[], done: (outcome: RangeOutcome<SourceResult>) => void): void {
-    let reads: readonly SourceRead[] = []
+  read(plan: () => SourceRead | undefined, done: (outcome: RangeOutcome<SourceResult>) => void): void {
+    let read: SourceRead | undefined
     this.list(
-      () => (reads = plan()),
-      (listed) => (listed.kind === 'read' ? this.#lookUp(reads, listed.results, done) : done(listed))
+      () => (read = plan()),
+      (listed) => {
+        if (listed.kind !== 'read') done(listed)
+        else if (read === undefined) done({ kind: 'read', results: [] })
+        else this.#lookUp(read, listed.results[0]!, done)
+      }
     )
   }
 
   /** Lists the keys that may exist, without reading their records. `bytesMax` is ignored. */
-  list(plan: () => readonly SourceRead[], done: (outcome: RangeOutcome<Candidates>) => void): void {
-    let reads: readonly SourceRead[] = []
-    let unflushed: Candidate[][] = []
+  list(plan: () => SourceRead | undefined, done: (outcome: RangeOutcome<Candidates>) => void): void {
+    let read: SourceRead | undefined
+    let unflushed: Candidate[] = []
     this.#node.ranges.readRaw(
       () => {
-        reads = plan()
-        unflushed = this.#listUnflushed(reads)
-        return reads.map(({ buckets: { first, last }, span, reverse, countMax }) => ({
-          ...indexSpan(first, this.#node.doubleBuffer.now[first] === true, span),
+        if ((read = plan()) === undefined) return []
+        const { buckets, span, reverse } = read
+        const sides = this.#node.doubleBuffer.now
+        const shards = splitByIndexShard(buckets, sides)
+        unflushed = this.#listUnflushed(read)
+        // A shard may also have the keys of other buckets. Of several shards, the one that ends first limits the
+        // result, so each is read for three standard deviations more than its mean share.
+        const mean = (read.countMax * INDEX_SHARD_BUCKETS) / (buckets.last - buckets.first + 1)
+        const countMax = Math.ceil(mean === read.countMax ? mean : mean + 3 * Math.sqrt(mean) + 1)
+        return shards.map(({ first }) => ({
+          ...indexSpan(first, sides[first] === true, span),
           reverse,
-          // The shard may also have the keys of other buckets.
-          countMax: Math.ceil((countMax * INDEX_SHARD_BUCKETS) / (last - first + 1)),
-          bytesMax: INDEX_BYTES_MAX
+          countMax,
+          bytesMax: SHARD_BYTES_MAX
         }))
       },
       (outcome) => {
-        if (outcome.kind !== 'read') return done(outcome)
-        done({ kind: 'read', results: reads.map((read, at) => merge(read, outcome.results[at]!, unflushed[at]!)) })
+        if (outcome.kind !== 'read') done(outcome)
+        else done({ kind: 'read', results: read === undefined ? [] : [merge(read, outcome.results, unflushed)] })
       }
     )
   }
 
-  /** For each read, the keys of the applied writes that the index on the disk may lack. */
-  #listUnflushed(reads: readonly SourceRead[]): Candidate[][] {
+  /** The keys of the applied writes that the index on the disk may lack. */
+  #listUnflushed({ buckets, span }: SourceRead): Candidate[] {
     const { writeBuffer } = this.#node
-    const found = reads.map((): Candidate[] => [])
+    const found: Candidate[] = []
     const add = (bucket: Bucket, record: Uint8Array): void => {
-      const at = reads.findIndex(({ buckets }) => coversBucket(buckets, bucket))
-      if (at < 0 || !isIndexedRecord(record)) return
+      if (!isIndexedRecord(record)) return
       const { key, generation } = parseRecordKey(record) as IndexedKey
-      if (isInSpan(reads[at]!.span, key)) found[at]!.push({ bucket, key, generation })
+      if (isInSpan(span, key)) found.push({ bucket, key, generation })
     }
-    for (const write of writeBuffer.unflushed) add(write.bucket, write.key)
-    for (const { buckets } of reads)
-      for (let bucket = buckets.first; bucket <= buckets.last; bucket++)
-        for (const block of writeBuffer.blocksOf(bucket)) block.forEachRecord((record) => add(bucket, record))
+    for (const write of writeBuffer.unflushed) if (coversBucket(buckets, write.bucket)) add(write.bucket, write.key)
+    for (let bucket = buckets.first; bucket <= buckets.last; bucket++)
+      for (const block of writeBuffer.blocksOf(bucket)) block.forEachRecord((record) => add(bucket, record))
     return found
   }
 
-  #lookUp(
-    reads: readonly SourceRead[],
-    listed: readonly Candidates[],
-    done: (outcome: RangeOutcome<SourceResult>) => void
-  ): void {
+  #lookUp(read: SourceRead, listed: Candidates, done: (outcome: RangeOutcome<SourceResult>) => void): void {
     const { ranges, writeBuffer, doubleBuffer } = this.#node
-    let lookUps: LookUp[][] = []
-    const planOne = ({ bucket, key, generation }: Candidate): LookUp => {
-      const record = valueRecordKey(0, generation, key)
-      const known = writeBuffer.get(bucket, record, recordText(bucket, record))
-      return { key, record, storageKey: known ? undefined : doubleBuffer.dataKey(bucket, record), stored: known?.value }
-    }
+    let lookUps: LookUp[] = []
     ranges.readRaw(
       () => {
-        lookUps = listed.map(({ keys }) => keys.map(planOne))
-        return reads.map(({ buckets, bytesMax, headsSuffice = false }, at) => ({
-          ...dataRange(buckets, doubleBuffer.now[buckets.first]),
-          keys: lookUps[at]!.flatMap(({ storageKey }) => storageKey ?? []),
-          reverse: false,
-          countMax: lookUps[at]!.length + 1,
-          bytesMax,
-          headsSuffice,
-          givesDamage: true
-        }))
+        lookUps = listed.keys.map(({ bucket, key, generation }) => {
+          const record = valueRecordKey(0, generation, key)
+          const known = writeBuffer.get(bucket, record, recordText(bucket, record))
+          const storageKey = known === undefined ? doubleBuffer.dataKey(bucket, record) : undefined
+          return { key, record, storageKey, stored: known?.value }
+        })
+        const keys = lookUps.flatMap(({ storageKey }) => storageKey ?? [])
+        const { bytesMax, headsSuffice = false } = read
+        return [
+          { ...ALL_DATA, keys, reverse: false, countMax: keys.length + 1, bytesMax, headsSuffice, givesDamage: true }
+        ]
       },
-      (outcome) => {
-        if (outcome.kind !== 'read') return done(outcome)
-        const results = reads.map((read, at) => collect(read, listed[at]!, lookUps[at]!, outcome.results[at]!))
-        done({ kind: 'read', results })
-      }
+      (outcome) =>
+        done(
+          outcome.kind === 'read'
+            ? { kind: 'read', results: [collect(read, listed, lookUps, outcome.results[0]!)] }
+            : outcome
+        )
     )
   }
 }
 
-/** Merges the keys from the index with those of unflushed writes, as far as the index was read. */
-function merge(read: SourceRead, { entries, isExhausted }: RangeResult, unflushed: readonly Candidate[]): Candidates {
+/** Merges the keys of the shards and of unflushed writes, as far as all shards were read. */
+function merge(read: SourceRead, shards: readonly RangeResult[], unflushed: readonly Candidate[]): Candidates {
   const { buckets, generations, reverse, countMax } = read
   const compare = (one: Candidate, other: Candidate): number => compareKeys(one.key, other.key) * (reverse ? -1 : 1)
-  const isCurrent = ({ bucket, generation }: Candidate): boolean => generations[bucket - buckets.first] === generation
-  const stored = entries.map(({ key }) => parseIndexKey(key))
-  const last = isExhausted ? undefined : stored.at(-1)
-  if (!isExhausted && last === undefined) return { keys: [], isExhausted, after: undefined }
-  let keys: Candidate[] = stored.filter(isCurrent)
+  const found = [...unflushed]
+  let last: Candidate | undefined
+  for (const { entries, isExhausted } of shards) {
+    for (const { key } of entries) found.push(parseIndexKey(key))
+    if (isExhausted) continue
+    if (entries.length === 0) return { keys: [], isExhausted, after: undefined }
+    if (last === undefined || compare(found.at(-1)!, last) < 0) last = found.at(-1)
+  }
   // The last key may also be in the index with its current generation, beyond what was read.
-  if (last !== undefined && !isCurrent(last) && coversBucket(buckets, last.bucket))
-    keys.push({ ...last, generation: generations[last.bucket - buckets.first]! })
-  for (const each of unflushed) if (isCurrent(each) && (last === undefined || compare(each, last) <= 0)) keys.push(each)
-  keys = keys.sort(compare).filter((each, at, all) => at === 0 || compare(all[at - 1]!, each) !== 0)
-  if (keys.length <= countMax) return { keys, isExhausted, after: last?.key }
+  if (last !== undefined) found.push({ ...last, generation: generations[last.bucket - buckets.first] ?? -1 })
+  const keys = found
+    .filter((each) => generations[each.bucket - buckets.first] === each.generation)
+    .filter((each) => last === undefined || compare(each, last) <= 0)
+    .sort(compare)
+    .filter((each, at, all) => at === 0 || compare(all[at - 1]!, each) !== 0)
+  if (keys.length <= countMax) return { keys, isExhausted: last === undefined, after: last?.key }
   return { keys: keys.slice(0, countMax), isExhausted: false, after: keys[countMax - 1]!.key }
 }
 

@@ -10,6 +10,7 @@ import type { CachedKeys, CacheScope } from './cached-range.js'
 
 /** The maximum number of cached ranges in a group (`groupOf`). It is low, because writes are compared with each. */
 const GROUP_RANGES_MAX = 32
+const WIDE_GROUP = -1
 /**
  * A cached range that is unused for one to two intervals of this many ms is evicted, so that writes no longer have to
  * update it.
@@ -81,10 +82,10 @@ export class ListingCache implements WriteBufferObserver {
     let best: CachedRange | undefined
     for (let at = cachedRanges.length - 1; at >= 0 && (best === undefined || choice === 'farthest'); at--) {
       const cachedRange = cachedRanges[at]!
-      if (!matchesScope(cachedRange, subject) || compareEdges(startOf(cachedRange.span, reverse), start, reverse) > 0)
-        continue
-      if (compareEdges(endOf(cachedRange.span, reverse), best ? endOf(best.span, reverse) : start, reverse) >= 0)
-        best = cachedRange
+      if (compareEdges(startOf(cachedRange.span, reverse), start, reverse) > 0) continue
+      const reaches =
+        compareEdges(endOf(cachedRange.span, reverse), best ? endOf(best.span, reverse) : start, reverse) >= 0
+      if (reaches && matchesScope(cachedRange, subject)) best = cachedRange
     }
     if (best === undefined) return undefined
     if (cachedRanges.at(-1) !== best) cachedRanges.push(...cachedRanges.splice(cachedRanges.indexOf(best), 1))
@@ -144,7 +145,7 @@ export class ListingCache implements WriteBufferObserver {
     }
     const { subject, span } = cachedRange
     for (const other of this.#byGroup.get(groupOf(subject))?.filter((each) => each !== cachedRange) ?? [])
-      if (matchesScope(other, subject) && containsSpan(span, other.span)) this.drop(other)
+      if (containsSpan(span, other.span) && matchesScope(other, subject)) this.drop(other)
     this.#trim()
   }
 
@@ -162,6 +163,7 @@ export class ListingCache implements WriteBufferObserver {
     if (this.#byGroup.size === 0) return
     this.#update(this.#byGroup.get(write.bucket), write)
     this.#update(this.#byGroup.get(shardGroupOf(write.bucket)), write)
+    this.#update(this.#byGroup.get(WIDE_GROUP), write)
     this.#trim()
   }
 
@@ -180,7 +182,7 @@ export class ListingCache implements WriteBufferObserver {
   }
 
   onBlockWrite(block: AppliedBlock): void {
-    if (this.#byGroup.has(block.bucket) || this.#byGroup.has(shardGroupOf(block.bucket)))
+    if ([block.bucket, shardGroupOf(block.bucket), WIDE_GROUP].some((group) => this.#byGroup.has(group)))
       block.forEachWrite((write) => {
         this.onWrite(write)
       })
@@ -205,8 +207,11 @@ export class ListingCache implements WriteBufferObserver {
 
 const shardGroupOf = (bucket: number): number => BUCKET_COUNT + indexShardOf(bucket)
 
-/** The cached ranges of one bucket form a group, and so do those of several buckets in one shard of the key index. */
-const groupOf = ({ buckets: { first, last } }: CacheScope): number => (first === last ? first : shardGroupOf(first))
+/** Cached ranges are grouped by their bucket, or else by their shard of the key index. All wider ones form one group. */
+function groupOf({ buckets: { first, last } }: CacheScope): number {
+  if (first === last) return first
+  return indexShardOf(first) === indexShardOf(last) ? shardGroupOf(first) : WIDE_GROUP
+}
 
 const matchesScope = (
   { subject, isFilled }: CachedRange,

@@ -1,6 +1,6 @@
 import { BUCKET_COUNT, toBucket, Semaphore } from '../../../base/index.js'
 import type { Bucket, BucketRange } from '../../../base/index.js'
-import { parseDataKey } from '../../../core/disk-format/index.js'
+import { INDEX_SHARD_BUCKETS, parseDataKey } from '../../../core/disk-format/index.js'
 import { clientKeyOf, hasExpired, recordText, valueRecordRange } from '../../../core/kv/index.js'
 import { foundBytes } from '../../../../protocols/kv/index.js'
 import type { ScanQuery, ScanResult } from '../../../../protocols/kv/index.js'
@@ -46,6 +46,8 @@ const LARGE_PAGE_BYTES = 256 * 1024
 
 /** A query for at most this many buckets reads each of them: the key index would mostly list others. */
 const UNINDEXED_BUCKETS_MAX = 4
+/** A listing counts as long if a later page requests this many keys for each bucket. */
+const LONG_PAGE_BUCKET_KEYS = 4
 
 /** A scan waits for the repair of this many records at a time. */
 const REPAIRS_MAX = 1024
@@ -142,9 +144,9 @@ function usesIndex({ query, queue }: ScanTask, { first, last }: BucketRange): bo
   // The index lists the keys of a cleared database until they are removed.
   if (database !== 0 || bucketCount <= UNINDEXED_BUCKETS_MAX || queue.machine.counts.clearedCount > BUCKET_COUNT)
     return false
-  return order === 'any'
-    ? span.from.length > 0 || span.to !== undefined
-    : after === undefined || countMax <= bucketCount
+  if (order === 'any') return span.from.length > 0 || span.to !== undefined
+  // In a long listing, a part of a shard is read faster bucket by bucket, without the keys of the other parts.
+  return bucketCount >= INDEX_SHARD_BUCKETS || after === undefined || countMax < LONG_PAGE_BUCKET_KEYS * bucketCount
 }
 
 /**
@@ -200,7 +202,7 @@ class ReplicaScan {
     // With fewer keys than buckets, most seeks would be in vain.
     const countMax = bucketsIn(this.#buckets).length
     this.#index.list(
-      () => (this.#isValid ? [this.#reader.planList(this.#buckets, countMax)] : []),
+      () => (this.#isValid ? this.#reader.planList(this.#buckets, countMax) : undefined),
       (outcome) => {
         if (!this.#isValid) return this.#done(failed('misrouted', MOVED))
         const listed = outcome.kind === 'read' ? outcome.results[0] : undefined
@@ -212,9 +214,7 @@ class ReplicaScan {
   /** Begins a page in byte order. */
   #merge(): void {
     const sources =
-      this.#index === undefined
-        ? bucketsIn(this.#buckets).map((first) => ({ first, last: first }))
-        : splitByIndexShard(this.#buckets, this.#node.doubleBuffer.now)
+      this.#index === undefined ? bucketsIn(this.#buckets).map((first) => ({ first, last: first })) : [this.#buckets]
     this.#page = new PageMerge(this.#task.query, this.#withKeys(sources))
     this.next()
   }
@@ -358,7 +358,7 @@ class ReplicaScan {
 
   #readSources(plan: () => readonly SourceRead[], done: (outcome: RangeOutcome<SourceResult>) => void): void {
     const { database, order } = this.#task.query
-    if (this.#index !== undefined && order === 'bytes') return this.#index.read(plan, done)
+    if (this.#index !== undefined && order === 'bytes') return this.#index.read(() => plan()[0], done)
     this.#node.ranges.read(
       () =>
         plan().map(({ buckets, generations, span, reverse, countMax, bytesMax, headsSuffice = false }) => {

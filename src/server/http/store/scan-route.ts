@@ -215,7 +215,7 @@ class ScanStream implements StreamOwner {
   onDrain(): void {
     const exchange = this.#exchange
     if (exchange.settled) return
-    // Sorted scans of database 0 use the largest pages, which read the buckets in sequence instead of key by key.
+    // Sorted scans of database 0 use the largest pages, because each page queries all partitions.
     const pageLimit = this.#request.database === 0 && this.#request.order === 'bytes' ? SCAN_LIMIT_MAX : LIMIT_DEFAULT
     const request = { ...this.#request, limit: Math.min(this.#leftCount, pageLimit), cursor: this.#cursor }
     exchange.api.store.scan(
