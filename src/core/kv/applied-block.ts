@@ -30,6 +30,8 @@ export class AppliedBlock {
   readonly #cursor: SavedKeyCursor
   /** The byte offsets, within the encoded block, of the keys that it has changed. In ascending order. */
   readonly #offsets: number[] = []
+  /** For each of them, `KvWrite.isOverwrite`. */
+  readonly #isOverwrite: boolean[] = []
   /**
    * For each database, the generation in which this block wrote its keys. Clearing a database starts a new generation.
    */
@@ -64,8 +66,9 @@ export class AppliedBlock {
    * Records that this block has changed the key that the given cursor points to. May only be called while the block is
    * being applied.
    */
-  add({ start, database }: SavedKeyCursor, generation: number, expiresAtMs = Infinity): void {
+  add({ start, database }: SavedKeyCursor, generation: number, isOverwrite: boolean, expiresAtMs = Infinity): void {
     this.#offsets.push(start)
+    this.#isOverwrite.push(isOverwrite)
     this.#generations.set(database, generation)
     if (expiresAtMs < this.earliestExpiryMs) this.earliestExpiryMs = expiresAtMs
   }
@@ -94,13 +97,13 @@ export class AppliedBlock {
    * Calls `visit` once for each record that this bulk write changed, including records of the expiry index. An
    * undefined `value` is a deletion.
    */
-  forEachRecord(visit: (record: Uint8Array, value: StoredValue | undefined) => void): void {
+  forEachRecord(visit: (record: Uint8Array, value: StoredValue | undefined, isOverwrite?: boolean) => void): void {
     const at = new SavedKeyCursor(this.#cursor.bytes)
-    for (const place of this.#offsets) {
+    for (const [index, place] of this.#offsets.entries()) {
       at.seek(place)
       const record = valueRecordKey(at.database, this.#generations.get(at.database)!, at.key)
       const value = this.valueOf(at)
-      visit(record, value)
+      visit(record, value, this.#isOverwrite[index])
       if (value?.expiresAtMs !== undefined) visit(expiryRecordKey(value.expiresAtMs, record), expiryIndexValue(value))
     }
   }

@@ -179,7 +179,7 @@ export class EntryWriteSet {
     // neither delete an old expiry index entry nor override such a write.
     if (before?.expiresAtMs !== undefined || this.#isWritten(place.text)) return this.replace(place, before, after)
     this.#count(place, before, after)
-    block.add(at, place.generation, after?.expiresAtMs)
+    block.add(at, place.generation, before !== undefined && after !== undefined, after?.expiresAtMs)
     if (after?.expiresAtMs === undefined) return
     this.#counts.countOthers(place.bucket, RECORD_OVERHEAD_BYTES + expiryIndexKeyBytes(place.record), 0)
     this.#counts.countExpiry(place.bucket, place.record, after.expiresAtMs, 1, after.value.length)

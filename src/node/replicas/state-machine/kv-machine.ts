@@ -492,10 +492,10 @@ export class KvMachine implements KvMachineCore {
   #storeWrites(): void {
     const { commit, writeBuffer, doubleBuffer } = this.#parts
     for (const block of this.#unstoredBlocks)
-      block.forEachRecord((key, value) => {
+      block.forEachRecord((key, value, isOverwrite) => {
         const operation = encodeWrite(doubleBuffer, block.bucket, key, value)
         commit.add(operation)
-        commit.add(indexOperation(operation.key, value !== undefined))
+        if (isOverwrite !== true) commit.add(indexOperation(operation.key, value !== undefined))
       })
     if (this.#unstoredBlocks.length > 0) writeBuffer.storeBlocks(this.#unstoredBlocks, commit.gathering)
     this.#unstoredBlocks = []
