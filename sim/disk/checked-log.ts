@@ -216,7 +216,7 @@ export class CheckedLog implements OpenDisk {
       return {
         entries,
         unlimited:
-          read.headsSuffice === true
+          (read.headsSuffice ?? false) !== false
             ? readRanges(model, NO_FAULTS, [{ ...read, bytesMax: Infinity }])[0]?.entries
             : undefined
       }

@@ -106,9 +106,9 @@ export interface RangeRead extends KeyRange {
   readonly bytesMax: number
   /**
    * Whether the disk may return only each value's head (its first part), as `Disk.peek` does. Only the head then counts
-   * towards `bytesMax`.
+   * towards `bytesMax`. With `all`, that also holds for values that `peek` would load.
    */
-  readonly headsSuffice?: boolean
+  readonly headsSuffice?: boolean | 'all'
   /** Whether a value that cannot be read gives an entry with `damage`. Otherwise the whole call fails. */
   readonly givesDamage?: boolean
 }

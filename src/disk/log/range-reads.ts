@@ -61,12 +61,13 @@ class MergedRangeRead {
    * @throws {DiskError}
    */
   take({ entries, isExhausted }: RangeResult): void {
-    const { countMax, bytesMax } = this.#read
+    const { countMax, bytesMax, headsSuffice = false } = this.#read
     if (!isExhausted && entries.length === 0) return // the database has left this read out
     this.state = isExhausted ? 'exhausted' : 'begun'
     const { keys } = this.#rest
     for (const stored of keys ? this.#mergeKeys(keys, entries, isExhausted) : this.#mergeRange(entries, isExhausted)) {
-      const head = this.#read.headsSuffice === true ? largeHeadOf(stored, this.#largeValueBytes) : undefined
+      const head =
+        headsSuffice !== false ? largeHeadOf(stored, headsSuffice === 'all' ? 0 : this.#largeValueBytes) : undefined
       const entry: RangeEntry =
         head === undefined ? stored : { key: stored.key, value: head.head, isHead: true, restBytes: head.restBytes }
       this.sizeBytes += head === undefined ? loadedSizeOf(stored) : stored.key.length + entry.value.length

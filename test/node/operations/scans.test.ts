@@ -458,6 +458,28 @@ suite('a scan', ({ test }) => {
     expect.ok(reads.calls <= 2 * 16, `${reads.calls} reads of the index and of up to 8 MiB, for 64 MiB`)
   })
 
+  test('reads about as many records as it returns, in byte order and with a prefix in any order', async () => {
+    const world = await startGrownCluster('proportional', 'a', 1)
+    const keys = numbered('k', 3000)
+    await fill(world, [...keys, 'few:1', 'few:2'])
+    await world.run(12_000)
+    const reads = watchReads(world)
+    expect.equal((await pages(world, { prefix: bytes('k001'), limit: 20 })).flat(), keys.slice(10, 20))
+    expect.equal((await pages(world, { prefix: bytes('few:'), order: 'any' })).flat().sort(), ['few:1', 'few:2'])
+    expect.ok(reads.ranges < 30 && reads.entries < 40, JSON.stringify(reads))
+  })
+
+  test("does not read through a large tag of another partition in the key index's shard", async () => {
+    const world = await startGrownCluster('outnumbered', 'a', 64)
+    const others = numbered('z', 400)
+    await fill(world, [...numbered('a{t}', 9000), ...others])
+    await world.run(12_000)
+    const reads = watchReads(world)
+    const request = { database: 0, reverse: false, order: 'bytes', withValues: true, limit: 3 } as const
+    await callStore(world, 'a', (store, callback) => store.scan(request, { timeoutMs: 5000 }, callback))
+    expect.ok(reads.entries < 3 * 9000, JSON.stringify(reads))
+  })
+
   test('that is repeated comes from memory, and shows every write, expiry and clear since', async () => {
     const world = await startGrownCluster('listings', 'abc', 1, { tuning: { valueCacheBytes: 1024 * 1024 } })
     const keys = numbered('k', 40)

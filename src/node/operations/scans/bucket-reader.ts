@@ -88,6 +88,10 @@ export class BucketReader {
     this.#values = !query.withValues ? 'none' : isMerge ? 'small' : 'all'
   }
 
+  skippedCountIn(source: BucketRange): number {
+    return this.#skippedCounts.get(source) ?? 0
+  }
+
   get hasSkipped(): boolean {
     return this.#skippedCounts.size > 0
   }
@@ -129,7 +133,7 @@ export class BucketReader {
     if (known.end !== 'cached-range') return { request, disk: undefined, known }
     const limits = this.#limitsOf(request, known, before)
     const span = before === undefined ? limits.span : withStart(limits.span, endOf(before.span, reverse), reverse)
-    const skippedCount = SKIPPED_FACTOR * (this.#skippedCounts.get(source) ?? 0)
+    const skippedCount = SKIPPED_FACTOR * this.skippedCountIn(source)
     const disk: SourceRead = {
       buckets: source,
       generations: subject.generations,
@@ -137,7 +141,7 @@ export class BucketReader {
       reverse,
       countMax: limits.countMax + Math.min(Math.ceil(SKIPPED_AHEAD_MAX / readCount), skippedCount),
       bytesMax: limits.bytesMax,
-      headsSuffice: this.#values !== 'all'
+      headsSuffice: this.#values === 'none' ? 'all' : this.#values === 'small'
     }
     if (!this.#usesCache) return { request, disk, known }
     // The new cached range also gets the cached keys that this query has already read. The page may end before those
@@ -183,7 +187,9 @@ export class BucketReader {
     )
     if (isKept)
       this.#cache.fill(next.cachedRange, { keys: next.keys.concat(withoutExpired(read, loggedMs)), after }, next.before)
-    const part = this.#withoutExpired(request, { keys: known.keys.concat(read), after }, timeMs)
+    const { keys: knownKeys } = this.#withoutExpired(request, { keys: known.keys, after }, timeMs)
+    const { keys: readKeys } = this.#withoutExpired(request, { keys: read, after }, result.timeMs ?? timeMs)
+    const part = { keys: knownKeys.concat(readKeys), after }
     const count = isKept ? countOfFullPage(part.keys, request) : undefined
     if (count === undefined || count === part.keys.length) return part
     return { keys: part.keys.slice(0, count), after: part.keys[count - 1]?.key }
@@ -216,7 +222,7 @@ export class BucketReader {
       : undefined
     if (cachedRange === undefined) return { cachedRange, known: NOTHING_KNOWN }
     if (request.after === undefined) cachedRange.keptCount = REPEATED_PAGES_MAX
-    const countMax = request.countMax + SKIPPED_FACTOR * (this.#skippedCounts.get(request.run.source) ?? 0)
+    const countMax = request.countMax + SKIPPED_FACTOR * this.skippedCountIn(request.run.source)
     const known = this.#cache.read(
       cachedRange,
       span,
@@ -264,7 +270,7 @@ export class BucketReader {
   }
 
   #noteSkipped(source: BucketRange, count: number): void {
-    this.#skippedCounts.set(source, (this.#skippedCounts.get(source) ?? 0) + count)
+    this.#skippedCounts.set(source, this.skippedCountIn(source) + count)
   }
 }
 

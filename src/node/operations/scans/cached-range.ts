@@ -32,9 +32,9 @@ const PLACE_BYTES = 8
 const WRITTEN_BYTES = SCANNED_KEY_OVERHEAD_BYTES + 200
 /**
  * The maximum number of writes to a cached key range that are buffered while the range is loaded from the disk. Each
- * further write cuts the range off before the written key.
+ * further write cuts the range off before the written key. Deletions hold no values, and come in thousands when keys expire.
  */
-const EARLY_COUNT_MAX = 256
+const EARLY_COUNT_MAX = { puts: 256, deletions: 65_536 } as const
 /**
  * After this many writes to a cached range without a read, each further write cuts the range off at the written key.
  * That bounds the cost of keeping it up to date.
@@ -201,7 +201,8 @@ export class CachedRange {
   write(key: Uint8Array, stored: StoredValue | undefined): void {
     if (!isInSpan(this.span, key)) return
     if (this.#early !== undefined) {
-      if (this.#early.length < EARLY_COUNT_MAX) this.#early.push([key, stored])
+      if (this.#early.length < EARLY_COUNT_MAX[stored === undefined ? 'deletions' : 'puts'])
+        this.#early.push([key, stored])
       else this.#endBefore(key)
       return
     }

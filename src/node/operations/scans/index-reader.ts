@@ -32,6 +32,8 @@ export interface SourceResult {
   readonly after: Uint8Array | undefined
   /** By how many records the read fell short of `countMax`, because the index listed keys that did not count. */
   readonly skippedCount?: number
+  /** The time that decides which of `records` have expired, if they are from a later moment than the plan. */
+  readonly timeMs?: number
 }
 
 type Candidate = IndexedKey & { readonly bucket: Bucket }
@@ -62,14 +64,19 @@ export class IndexReader {
     this.#node = node
   }
 
-  read(plan: () => SourceRead | undefined, done: (outcome: RangeOutcome<SourceResult>) => void): void {
+  /** @param timeMs returns the time that decides what has expired now */
+  read(
+    plan: () => SourceRead | undefined,
+    timeMs: () => number,
+    done: (outcome: RangeOutcome<SourceResult>) => void
+  ): void {
     let read: SourceRead | undefined
     this.list(
       () => (read = plan()),
       (listed) => {
         if (listed.kind !== 'read') done(listed)
         else if (read === undefined) done({ kind: 'read', results: [] })
-        else this.#lookUp(read, listed.results[0]!, done)
+        else this.#lookUp(read, listed.results[0]!, timeMs, done)
       }
     )
   }
@@ -118,11 +125,18 @@ export class IndexReader {
     return found
   }
 
-  #lookUp(read: SourceRead, listed: Candidates, done: (outcome: RangeOutcome<SourceResult>) => void): void {
+  #lookUp(
+    read: SourceRead,
+    listed: Candidates,
+    readTimeMs: () => number,
+    done: (outcome: RangeOutcome<SourceResult>) => void
+  ): void {
     const { ranges, writeBuffer, doubleBuffer } = this.#node
     let lookUps: LookUp[] = []
+    let timeMs = 0
     ranges.readRaw(
       () => {
+        timeMs = readTimeMs()
         lookUps = listed.keys.map(({ bucket, key, generation }) => {
           const record = valueRecordKey(0, generation, key)
           const known = writeBuffer.get(bucket, record, recordText(bucket, record))
@@ -138,7 +152,7 @@ export class IndexReader {
       (outcome) =>
         done(
           outcome.kind === 'read'
-            ? { kind: 'read', results: [collect(read, listed, lookUps, outcome.results[0]!)] }
+            ? { kind: 'read', results: [{ ...collect(read, listed, lookUps, outcome.results[0]!), timeMs }] }
             : outcome
         )
     )

@@ -48,6 +48,8 @@ const LARGE_PAGE_BYTES = 256 * 1024
 const UNINDEXED_BUCKETS_MAX = 4
 /** A listing counts as long if a later page requests this many keys for each bucket. */
 const LONG_PAGE_BUCKET_KEYS = 4
+/** A seek in a bucket takes about as long as it takes to skip this many keys of the index. */
+const SEEK_KEYS = 32
 
 /** A scan waits for the repair of this many records at a time. */
 const REPAIRS_MAX = 1024
@@ -163,7 +165,7 @@ class ReplicaScan {
   /** The buckets that the response covers. */
   readonly #buckets: BucketRange
   /** Set if the key index is used: for the keys, or with the order `any` to find the buckets that have some. */
-  readonly #index: IndexReader | undefined
+  #index: IndexReader | undefined
   #page!: PageMerge<BucketRange> | BucketWalk
   #pauseAtMs: number
   #hasResult = false
@@ -273,6 +275,10 @@ class ReplicaScan {
       this.#done(failed('misrouted', MOVED))
       return
     }
+    if (this.#index !== undefined && this.#isOutnumbered) {
+      this.#index = undefined
+      return this.#merge()
+    }
     const reads = this.#page.nextReads()
     const result = reads.length === 0 || this.#shouldPause(nowMs) ? this.#result() : undefined
     if (result !== undefined) this.#done({ kind: 'query', result, ageMsMax })
@@ -282,6 +288,13 @@ class ReplicaScan {
       if (dry.length > 0) this.#read(dry)
       else this.next()
     }
+  }
+
+  /** Whether other partitions have so many keys in the shard, as with a large tag, that seeks are faster. */
+  get #isOutnumbered(): boolean {
+    const bucketCount = this.#buckets.last - this.#buckets.first + 1
+    const skippedCount = (this.#reader.skippedCountIn(this.#buckets) * INDEX_SHARD_BUCKETS) / bucketCount
+    return bucketCount < INDEX_SHARD_BUCKETS && skippedCount > SEEK_KEYS * bucketCount
   }
 
   /** Whether the scan should return a partial result now. Called once per round of disk reads. */
@@ -358,7 +371,12 @@ class ReplicaScan {
 
   #readSources(plan: () => readonly SourceRead[], done: (outcome: RangeOutcome<SourceResult>) => void): void {
     const { database, order } = this.#task.query
-    if (this.#index !== undefined && order === 'bytes') return this.#index.read(() => plan()[0], done)
+    if (this.#index !== undefined && order === 'bytes')
+      return this.#index.read(
+        () => plan()[0],
+        () => this.#timeMs,
+        done
+      )
     this.#node.ranges.read(
       () =>
         plan().map(({ buckets, generations, span, reverse, countMax, bytesMax, headsSuffice = false }) => {
