@@ -146,6 +146,7 @@ import {
   ENTRY_ORIGIN_COUNT_MAX,
   ENTRY_REMOVAL_COUNT_MAX,
   EXPORT_CURSOR_BYTES_MAX,
+  EXPORT_PAGE_BYTES_MAX,
   FETCH_BYTES_MAX,
   FETCH_RECORD_COUNT_MAX,
   IDEMPOTENCY_KEY_SIZE_BYTES_MAX,
@@ -157,7 +158,6 @@ import {
   RECORD_KEY_SIZE_BYTES_MAX,
   RECORD_SIZE_BYTES_MAX,
   REPAIR_RECORD_COUNT_MAX,
-  SCAN_BYTES_MAX,
   SCAN_COUNT_MAX,
   TRANSACTION_OPERATION_COUNT_MAX,
   TREE_ID_SIZE_BYTES_MAX,
@@ -4492,7 +4492,7 @@ export const holdResultCodec = messageCodec('hold result', writeHoldResult, read
 
 export function writeExportPageResult(writer: Writer, message: ExportPageResult): void {
   writer.uint(1, message.checksum)
-  assert(message.keys.length <= SCAN_BYTES_MAX, 'keys out of range')
+  assert(message.keys.length <= EXPORT_PAGE_BYTES_MAX, 'keys out of range')
   writer.bytes(2, message.keys)
   if (message.cursor !== undefined) {
     assert(message.cursor.length <= EXPORT_CURSOR_BYTES_MAX, 'cursor out of range')
@@ -4511,7 +4511,7 @@ export function readExportPageResult(reader: Reader): ExportPageResult {
         checksum = reader.uint()
         break
       case 2:
-        keys = reader.bytes(SCAN_BYTES_MAX)
+        keys = reader.bytes(EXPORT_PAGE_BYTES_MAX)
         break
       case 3:
         cursor = reader.bytes(EXPORT_CURSOR_BYTES_MAX)

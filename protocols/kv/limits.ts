@@ -101,6 +101,8 @@ export const SCAN_COUNT_MAX = 10_001
  * bytes. Even with that last value, the page fits into a frame.
  */
 export const SCAN_BYTES_MAX = 4 * MIB
+/** Maximum bytes of a page of an export: its usual size, and then the largest value or part of a collection. */
+export const EXPORT_PAGE_BYTES_MAX = TREE_RECORD_SIZE_BYTES_MAX + 2 * MIB
 /**
  * Maximum bytes of the cursor of an `ExportPageQuery`.
  * The cursor contains a bucket, a count, a position in a collection, and a record's key.

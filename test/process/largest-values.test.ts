@@ -1,4 +1,4 @@
-/** Values of the largest size on every interface, in three real nodes with the least memory. */
+/** Values of the largest size on every interface, in real nodes with the least memory. */
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -49,10 +49,11 @@ suite('values of 8 MiB', ({ test, before, after }) => {
 
   before(async () => {
     let joining: string[] = []
-    for (const name of ['a', 'b', 'c']) {
+    for (const name of ['a', 'b', 'c', 'd']) {
       const group = canLimitMemory() ? new MemoryGroup(LIMIT_MIB) : undefined
       if (group !== undefined) groups.push(group)
       const flags = [...standaloneFlags(temporaryDirectory()), `--name=${name}`, `--memory=${LIMIT_MIB}MiB`, ...joining]
+      if (name === 'd') flags.push('--no-replicas')
       nodes.push(new NodeProcess(flags, {}, undefined, group?.prefix))
       const { http, multiaddr } = await nodes.at(-1)!.ready()
       urls.push(http)
@@ -72,7 +73,11 @@ suite('values of 8 MiB', ({ test, before, after }) => {
     const exits = nodes.map(({ exit }) => exit)
     for (const node of nodes) await node.kill()
     for (const group of groups) group.remove()
-    expect.equal(exits, [undefined, undefined, undefined], 'no node has ended')
+    expect.equal(
+      exits,
+      nodes.map(() => undefined),
+      'no node has ended'
+    )
   })
 
   test(
@@ -172,7 +177,7 @@ suite('values of 8 MiB', ({ test, before, after }) => {
   )
 
   test(
-    'are backed up, restored and imported',
+    'are backed up and restored through a node without replicas, and imported',
     async () => {
       const [backup, lines] = ['backup', 'lines.ndjson'].map((name) => join(temporaryDirectory(), name)) as [
         string,
@@ -186,9 +191,9 @@ suite('values of 8 MiB', ({ test, before, after }) => {
       await run(urls[1]!, 'import', lines)
       await db.bytes().hash('saved').set('field', binary)
       await db.delete('stream') // an import needs XINFO STREAM, whose reply has both the first and the last entry
-      await run(urls[1]!, 'backup', backup)
+      await run(urls[3]!, 'backup', backup)
       await db.clear()
-      await run(urls[1]!, 'restore', backup)
+      await run(urls[3]!, 'restore', backup)
       const copy = await open({ port: 0 })
       try {
         await run(copy.url!, 'import', `redis://${new URL(urls[0]!).host}/0`)

@@ -1,6 +1,7 @@
 /** Tests that nested size limits are consistent: the largest allowed content must fit into its container. */
 import * as protocols from '../../protocols/index.js'
 import { KIB } from '../../src/base/index.js'
+import { BLOCK_CONTENT_BYTES_MAX } from '../../src/client/backup/format.js'
 import { SESSION_OUTPUT_BYTES_MAX } from '../../src/core/kv/session-result-table.js'
 import { PROGRAM_BUDGET } from '../../src/core/redis/run.js'
 import { BATCH_MAX } from '../../src/node/replicas/proposals/programs/program-batch.js'
@@ -12,7 +13,7 @@ import { expect, suite } from '../harness.js'
 const SLACK_BYTES = 48 * KIB
 const { besideLargest } = SESSION_OUTPUT_BYTES_MAX
 const step = protocols.STEP_SIZE_BYTES_MAX
-const output = PROGRAM_BUDGET.bytes + step
+const output = PROGRAM_BUDGET.bytes + protocols.STEP_OUTPUT_BYTES_MAX
 const entry = protocols.LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX
 const append = protocols.APPEND_PAYLOADS_SIZE_BYTES_MAX
 const entryHeaders = protocols.APPEND_ENTRY_COUNT_MAX * protocols.LOG_ENTRY_OVERHEAD_SIZE_BYTES_MAX
@@ -22,7 +23,7 @@ const RELATIONS: Readonly<Record<string, readonly [inner: number, outer: number]
   'a step and a script fit into a program': [step + protocols.VALUE_SIZE_BYTES_MAX, protocols.PROGRAM_SIZE_BYTES_MAX],
   'a program fits into a frame': [protocols.PROGRAM_SIZE_BYTES_MAX, protocols.KV_FRAME_SIZE_BYTES_MAX],
   'an output fits into a frame': [output, protocols.KV_FRAME_SIZE_BYTES_MAX],
-  'a program batch fits into an entry': [BATCH_MAX.bytes + output, entry],
+  'a program batch fits into an entry': [BATCH_MAX.bytes + step + output, entry],
   'the names of a fetch fit into a frame': [
     protocols.FETCH_RECORD_COUNT_MAX * protocols.RECORD_KEY_SIZE_BYTES_MAX,
     protocols.KV_FRAME_SIZE_BYTES_MAX
@@ -31,6 +32,16 @@ const RELATIONS: Readonly<Record<string, readonly [inner: number, outer: number]
     protocols.FETCH_BYTES_MAX + protocols.RECORD_SIZE_BYTES_MAX + KIB * protocols.FETCH_RECORD_COUNT_MAX,
     protocols.KV_FRAME_SIZE_BYTES_MAX
   ],
+  'a page of a scan fits into a frame': [
+    protocols.SCAN_BYTES_MAX + protocols.RECORD_SIZE_BYTES_MAX,
+    protocols.KV_FRAME_SIZE_BYTES_MAX
+  ],
+  'two copies of a record fit into the frame of a repair': [
+    2 * protocols.RECORD_SIZE_BYTES_MAX,
+    protocols.KV_FRAME_SIZE_BYTES_MAX
+  ],
+  'a page of an export fits into a frame': [protocols.EXPORT_PAGE_BYTES_MAX, protocols.KV_FRAME_SIZE_BYTES_MAX],
+  'a page of an export fits into a block of a backup': [protocols.EXPORT_PAGE_BYTES_MAX, BLOCK_CONTENT_BYTES_MAX],
   'an entry fits into an append': [entry, append],
   'an entry fits into the frame of a log repair': [entry, protocols.KV_FRAME_SIZE_BYTES_MAX],
   'an append fits into a frame': [append + entryHeaders, protocols.REPLICATION_FRAME_SIZE_BYTES_MAX],
