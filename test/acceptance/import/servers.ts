@@ -35,7 +35,7 @@ export async function startEtcd(program: string, tls?: { readonly cert: string; 
   const port = await freePorts(3)
   const [url, tlsPort] = [`http://127.0.0.1:${port}`, port + 2]
   const clientUrls = tls ? `${url},https://127.0.0.1:${tlsPort}` : url
-  const flags = ['--max-request-bytes=8000000', ...(tls ? [`--cert-file=${tls.cert}`, `--key-file=${tls.key}`] : [])]
+  const flags = ['--max-request-bytes=9000000', ...(tls ? [`--cert-file=${tls.cert}`, `--key-file=${tls.key}`] : [])]
   const servers = launchEtcd(temporaryDirectory(), [clientUrls], port + 1, flags, program)
   async function call<Body>(path: string, body: object): Promise<Body> {
     const response = await fetch(`${url}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) })

@@ -62,8 +62,8 @@ export async function readRedis(program: string): Promise<string> {
       'SET a*1 1',
       'SET ab 2',
       'XGROUP CREATE jobs workers $ MKSTREAM',
-      ['RPUSH', 'l', 'x'.repeat(MIB + 1)],
-      `SETRANGE large ${MIB} x`,
+      ['RPUSH', 'l', 'x'.repeat(8 * MIB + 1)],
+      `SETRANGE large ${8 * MIB} x`,
       ['SET', '', 'v']
     ])
     await client.pipeline([
@@ -185,8 +185,8 @@ export async function readEtcd(program: string): Promise<string> {
     // The importer sizes its pages by the values that it has seen. These large values come after small ones, so the
     // first range request that reaches them gets too large a response.
     for (let index = 0; index < 26; index++)
-      await putAll(etcd, [[`/c/${index}`, 'v'.repeat(MIB + (index === 0 ? 1 : 0))]])
-    await dryRun(`etcd://${host}`, 6, /"\/c\/0" of database 0: the value has 1048577 bytes[^]*read 125 keys/)
+      await putAll(etcd, [[`/c/${index}`, 'v'.repeat(MIB + (index === 0 ? 7 * MIB + 1 : 0))]])
+    await dryRun(`etcd://${host}`, 6, /"\/c\/0" of database 0: the value has 8388609 bytes[^]*read 125 keys/)
     await dryRun(`etcds://127.0.0.1:${etcd.tlsPort}`, 1, /--source-ca/)
     await dryRun(`etcds://127.0.0.1:${etcd.tlsPort} --prefix /a/ --source-ca ${paths.cert}`, 0, /read 100 keys/)
     await dryRun(`etcd://127.0.0.1:${etcd.tlsPort}`, 1, /etcds:/)

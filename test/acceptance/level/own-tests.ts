@@ -36,7 +36,7 @@ export function ownTests(test: Test, factory: Factory, cluster: Cluster): void {
 
   test('a split batch and getMany take more than one transaction can hold', async (t) => {
     const db = factory({ largeBatches: 'split' })
-    const keys = numbered(6)
+    const keys = numbered(10)
     await db.batch(keys.map((key) => ({ type: 'put', key, value: key.padEnd(1024 * 1024) })))
     t.same(
       (await db.getMany([...keys, 'none'])).map((value) => value?.trim()),
