@@ -12,6 +12,7 @@ import { run } from '../../support/programs.js'
 import { measureEndurance } from './endurance.js'
 import { measureBlock, measureCrashes, measureLongLink, measureNetworkGaps } from './faults.js'
 import { measureIdleNodes, measureIdleWatches } from './idle.js'
+import { measureLargeData } from './large-data.js'
 import { measureRepairCost } from './repair.js'
 import { measureScaleOut, measureScaleOutLimit } from './scale-out.js'
 import { measureMoves, measureScaling } from './scaling.js'
@@ -40,6 +41,7 @@ const TARGETS: Readonly<Record<string, Target>> = {
   repair: ['one wrong bit costs less than 1 % of a new replica', measureRepairCost],
   scrub: ['sets beside the background scrub keep 95 % of their rate', measureSetsDuringScrub],
   'idle-watches': ['10,000 idle watches cost less than 100 MiB and 2 % of a core', measureIdleWatches],
+  'large-data': ['a key of 315 bytes among four million (--keys) writes at most 3,290 bytes', measureLargeData],
   capacity: ['what a node costs in clusters of up to 32 (no target)', measureIdleNodes]
 }
 
