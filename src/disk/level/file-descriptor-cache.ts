@@ -7,20 +7,22 @@ export interface OpenFile {
 }
 
 /**
- * An LRU cache of open file descriptors. A descriptor is never closed while it is in use, because its number could then
+ * A cache of the descriptors of numbered files, which evicts the one that was opened first. A descriptor is never closed while it is in use, because its number could then
  * mean another file.
  */
 export class FileDescriptorCache {
   readonly #flags: number
   readonly #countMax: number
-  /** The open files by path, the least recently used first. Being in this map counts as one user in `userCount`. */
-  readonly #kept = new Map<string, OpenFile & { userCount: number }>()
+  readonly #pathOf: (number: number) => string
+  /** The open files. Being in this map counts as one user in `userCount`. */
+  readonly #kept = new Map<number, OpenFile & { userCount: number }>()
 
   /**
    * @param flags the flags with which files are opened, as for open(2)
    * @param countMax how many files stay open while nothing uses them
    */
-  constructor(flags: number, countMax: number) {
+  constructor(pathOf: (number: number) => string, flags: number, countMax: number) {
+    this.#pathOf = pathOf
     this.#flags = flags
     this.#countMax = countMax
   }
@@ -29,32 +31,31 @@ export class FileDescriptorCache {
    * Returns the file's cached descriptor, or opens it. The caller must release it.
    * @throws the error of open(2)
    */
-  use(path: string): OpenFile {
-    const file = this.#kept.get(path) ?? this.#open(path)
+  use(number: number): OpenFile {
+    const file = this.#kept.get(number) ?? this.#open(number)
     file.userCount++
-    this.#kept.delete(path)
-    this.#kept.set(path, file)
-    if (this.#kept.size > this.#countMax) this.forget(this.#kept.keys().next().value!)
     return file
   }
 
-  #open(path: string): OpenFile & { userCount: number } {
+  #open(number: number): OpenFile & { userCount: number } {
     const file = {
-      descriptor: openSync(path, this.#flags),
+      descriptor: openSync(this.#pathOf(number), this.#flags),
       userCount: 1,
       release: (): void => {
         if (--file.userCount === 0) closeSync(file.descriptor)
       }
     }
+    if (this.#kept.size === this.#countMax) this.forget(this.#kept.keys().next().value!)
+    this.#kept.set(number, file)
     return file
   }
 
-  forget(path: string): void {
-    this.#kept.get(path)?.release()
-    this.#kept.delete(path)
+  forget(number: number): void {
+    this.#kept.get(number)?.release()
+    this.#kept.delete(number)
   }
 
   forgetAll(): void {
-    for (const path of this.#kept.keys()) this.forget(path)
+    for (const number of this.#kept.keys()) this.forget(number)
   }
 }

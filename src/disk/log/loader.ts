@@ -15,8 +15,46 @@ interface ExtentRead extends SegmentRead {
 
 const isLoaded = ({ into, crc }: ExtentRead): boolean => crc32(into) === crc
 
+const describeMismatch = (files: SegmentFiles, { stored, segment, offset, into }: ExtentRead): string =>
+  `${files.nameOf(segment)} is damaged in the ${into.length} bytes from ${offset} on, which belong to ${describeKey(stored.key)}`
+
+/** Joins chunks in one buffer. `fill` gets the read of each extent, without which its part stays uninitialized. */
+function concatenate(stored: DiskEntry, chunks: readonly Chunk[], fill: (read: ExtentRead) => void): Uint8Array {
+  const value = Buffer.allocUnsafe(sizeOf(chunks))
+  let at = 0
+  for (const chunk of chunks) {
+    if (isExtent(chunk))
+      fill({
+        stored,
+        segment: chunk.segment,
+        offset: chunk.offset,
+        crc: chunk.crc,
+        into: value.subarray(at, at + chunk.length)
+      })
+    else value.set(chunk, at)
+    at += chunk.length
+  }
+  return value
+}
+
 /**
- * Reads values from segment files. The buffers that it returns are filled only by `loadSync` or `loadAsync`. Values
+ * Reads the value that `stored` refers to, on the main thread.
+ * @throws {DiskError} a `DamageError` if the files work, but the value cannot be read
+ */
+export function loadSync(files: SegmentFiles, stored: DiskEntry): Uint8Array {
+  try {
+    return concatenate(stored, decodeChunks(stored), (read) => {
+      files.read(read)
+      if (!isLoaded(read)) throw new DiskError('corrupt', describeMismatch(files, read))
+    })
+  } catch (error) {
+    const isDamage = error instanceof DiskError && error.code === 'corrupt'
+    throw isDamage ? new DamageError(describeDamage(stored, error.message)) : error
+  }
+}
+
+/**
+ * Reads values from segment files. The buffers that it returns are filled only by `loadAsync`. Values
  * that are listed in `damaged` afterwards could not be read.
  */
 export class ValueLoader {
@@ -46,40 +84,11 @@ export class ValueLoader {
 
   /**
    * Returns one buffer for the concatenated chunks of a value. Chunks that are in segments are only queued for reading,
-   * so the buffer is complete after `loadSync` or `loadAsync`.
+   * so the buffer is complete after `loadAsync`.
    * @param chunks a subset of the chunks of `stored`
    */
   concatenate(stored: DiskEntry, chunks: readonly Chunk[]): Uint8Array {
-    const value = Buffer.allocUnsafe(sizeOf(chunks))
-    let at = 0
-    for (const chunk of chunks) {
-      if (isExtent(chunk))
-        this.#reads.push({
-          stored,
-          segment: chunk.segment,
-          offset: chunk.offset,
-          crc: chunk.crc,
-          into: value.subarray(at, at + chunk.length)
-        })
-      else value.set(chunk, at)
-      at += chunk.length
-    }
-    return value
-  }
-
-  /**
-   * Executes the queued reads synchronously. @throws {DiskError} a `DamageError` if the files work, but a value cannot
-   * be read
-   */
-  loadSync(): void {
-    for (const read of this.#reads) {
-      const error = attempt(() => {
-        this.#files.read(read)
-      })
-      if (error instanceof DiskError && error.code !== 'corrupt') throw error
-      this.#check(read, error instanceof DiskError ? error : undefined)
-    }
-    for (const damage of this.damaged.values()) throw new DamageError(damage)
+    return concatenate(stored, chunks, (read) => this.#reads.push(read))
   }
 
   /** Executes the queued reads asynchronously. Damaged values are recorded in `damaged` and do not fail the call. */
@@ -107,11 +116,10 @@ export class ValueLoader {
 
   #check(read: ExtentRead, error: DiskError | undefined): void {
     if (error === undefined && isLoaded(read)) return
-    const { stored, segment, offset, into } = read
-    const reason =
-      error?.message ??
-      `${this.#files.nameOf(segment)} is damaged in the ${into.length} bytes from ${offset} on, which belong to ${describeKey(stored.key)}`
-    this.damaged.set(stored.key, describeDamage(stored, reason))
+    this.damaged.set(
+      read.stored.key,
+      describeDamage(read.stored, error?.message ?? describeMismatch(this.#files, read))
+    )
   }
 
   /**

@@ -10,7 +10,7 @@ import type {
   SegmentFiles
 } from '../../ports/index.js'
 import { attempt } from './errors.js'
-import { ValueLoader } from './loader.js'
+import { loadSync, ValueLoader } from './loader.js'
 import type { FrozenMemtable } from './memtable.js'
 import { divideAfter, readMerged } from './range-reads.js'
 import type { RangesDone } from './range-reads.js'
@@ -42,10 +42,7 @@ export function loadValue(
   stored: Uint8Array | undefined
 ): Uint8Array | undefined {
   if (stored === undefined || !isReference(stored)) return stored
-  const loader = new ValueLoader(files)
-  const { value } = loader.entry({ key, value: stored })
-  loader.loadSync()
-  return value
+  return loadSync(files, { key, value: stored })
 }
 
 /** A consistent snapshot of the database and the memtable, which retains the segments that they refer to. */
