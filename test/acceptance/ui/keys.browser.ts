@@ -232,7 +232,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await expectRows(tab, ['\\xff\\xfe'])
   })
 
-  test('bytes are edited as hex, and 1 MiB is uploaded and downloaded', async () => {
+  test('bytes are edited as hex, and 8 MiB are uploaded and downloaded', async () => {
     await other.set(7, 'bin', '\x89PNG\r\n\x1a\n\0\xff')
     const tab = await openKeys('db=7&key=bin')
     await expectText(tab, '89 50 4e 47 0d 0a 1a 0a 00 ff')
@@ -240,7 +240,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await editor(tab).fill('00 fe\nff')
     await save(tab)
     expect.is((await other.get(7, 'bin'))?.value, '\0\xfe\xff')
-    const buffer = Buffer.from(Array.from({ length: 1024 * 1024 }, (_, at) => (at * 7) % 251))
+    const buffer = Buffer.from(Array.from({ length: 8 * 1024 * 1024 }, (_, at) => (at * 7) % 251))
     const upload = (buffer: Buffer): Promise<void> =>
       tab.page
         .locator('input[type=file]')
@@ -252,7 +252,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await expectText(tab, 'too many to edit as hex')
     await save(tab)
     expect.ok((await other.get(7, 'bin'))?.value === buffer.toString('latin1'))
-    await expectText(tab, 'only the beginning of 1 MiB')
+    await expectText(tab, 'only the beginning of 8 MiB')
     await tab.checkAppearances('keys-hex')
     const [download] = await Promise.all([tab.page.waitForEvent('download'), button(tab, 'Download').click()])
     expect.ok(readFileSync(await download.path()).equals(buffer))
