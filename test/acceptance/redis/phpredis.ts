@@ -5,10 +5,10 @@ import { run } from '../../support/programs.js'
 
 /** Calls that Redis executes and GoKeyDB rejects, with the prefix of the error. */
 const REJECTED: ReadonlyArray<readonly [call: string, prefix: string]> = [
-  [`set('a', str_repeat('x', 2 << 20))`, 'LIMIT'],
+  [`set('a', str_repeat('x', 9 << 20))`, 'LIMIT'],
   [`set(str_repeat('k', 2000), 1)`, 'LIMIT'],
   [`set('', 1)`, 'LIMIT'],
-  [`setRange('a', 2 << 20, 'x')`, 'LIMIT'],
+  [`setRange('a', 9 << 20, 'x')`, 'LIMIT'],
   [`rPush('a', ...array_fill(0, 9, str_repeat('x', 1000000)))`, 'LIMIT'],
   [`sAdd('a', ...range(0, 200000))`, 'LIMIT'],
   [`publish(str_repeat('c', 2000), 'x')`, 'LIMIT'],

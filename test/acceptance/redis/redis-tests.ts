@@ -18,7 +18,7 @@ const NODE_INDEXES = { 'a slave': 0, 'the master': 1 } as const
 type File = readonly [name: string, defaultCount: number, partitionedCount: number, slow?: RegExp]
 
 const FILES: readonly File[] = [
-  ['type/string', 73, 73, /fuzz|random access|10000 numeric keys|^DBSIZE should be 10000|^SETNX against expired/],
+  ['type/string', 74, 74, /fuzz|random access|10000 numeric keys|^DBSIZE should be 10000|^SETNX against expired/],
   ['type/incr', 23, 23],
   ['type/stream-cgroups', 47, 47],
   ['bitops', 44, 44, /fuzz/],
