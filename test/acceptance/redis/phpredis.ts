@@ -12,7 +12,7 @@ const REJECTED: ReadonlyArray<readonly [call: string, prefix: string]> = [
   [`rPush('a', ...array_fill(0, 9, str_repeat('x', 1000000)))`, 'LIMIT'],
   [`sAdd('a', ...range(0, 200000))`, 'LIMIT'],
   [`publish(str_repeat('c', 2000), 'x')`, 'LIMIT'],
-  [`eval("redis.call('SET', 'a', ('x'):rep(2e6))")`, 'LIMIT'],
+  [`eval("redis.call('SET', 'a', ('x'):rep(9e6))")`, 'LIMIT'],
   [`eval("redis.call('SET', 'a', #('x'):rep(1e4):rep(1e4))")`, 'LIMIT'],
   [`eval("redis.call('FLUSHDB')")`, 'UNSUPPORTED'],
   [`eval("redis.call('MOVE', 'a', 1)")`, 'UNSUPPORTED'],
