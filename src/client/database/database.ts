@@ -13,7 +13,6 @@ import {
   checkPair,
   checkPrefix,
   invalidArgument,
-  mustBe,
   parseExpiry,
   parseRequestOptions,
   parseTtl
@@ -45,6 +44,7 @@ import { BackendHandle } from './backend-handle.js'
 import { acquire, lostError } from './lock.js'
 import type { Lock, LockOptions } from './lock.js'
 import { andThen, resolveAll } from './maybe-promise.js'
+import { cursorAfter, parseCursor } from './page-cursor.js'
 import { Queue } from './queues/queue.js'
 import { Subscription } from './subscription.js'
 import { conflictBackoffMs, linkSignals, nowMs, sleep, within } from './time.js'
@@ -767,17 +767,6 @@ const parseReadOptions = (options: ReadOptions | undefined): RequestOptions =>
 
 const checkKeys = (keys: Iterable<KeyInput>): Bytes[] =>
   checkList('keys', keys).map((key, index) => checkKey(`keys[${index}]`, key))
-
-/** A page's cursor is its last key, in hexadecimal. */
-const cursorAfter = (key: Bytes): string =>
-  Array.from(bytesOf(key), (byte) => byte.toString(16).padStart(2, '0')).join('')
-
-function parseCursor(given: unknown): Bytes | undefined {
-  if (given === undefined) return undefined
-  if (typeof given !== 'string' || !/^(?:[0-9a-f]{2}){1,1024}$/.test(given))
-    throw mustBe('options.cursor', 'the cursor of the page before, unchanged', given)
-  return Uint8Array.from(given.match(/../g)!, (pair) => Number.parseInt(pair, 16))
-}
 
 function parseBound(given: ListOptions, included: 'gte' | 'lte', excluded: 'gt' | 'lt'): Bound | undefined {
   if (given[included] !== undefined && given[excluded] !== undefined)
