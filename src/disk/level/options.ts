@@ -52,7 +52,7 @@ const BUFFERS_PER_DISK = 256
 const TABLES_PER_DISK = 512
 /**
  * Beyond 8 MiB, a write buffer grows with the database, to 1/32 of its size at the start, but to at most 1/1024 of the
- * disk and 64 MiB. That halves the compactions of a large database, and costs a small one no memory.
+ * disk and 64 MiB. That saves a large database some compactions, and costs a small one no memory.
  */
 const LARGE_BUFFER = { perDatabase: 32, perDisk: 1024, bytesMax: 64 * MIB } as const
 
