@@ -207,13 +207,6 @@ export class SegmentDisk extends VirtualDisk {
     return stored !== undefined && isReference(stored)
   }
 
-  /** Whether a record is so damaged that neither its value nor its metadata can be read. */
-  hasOnlyKey(key: Uint8Array): boolean {
-    const { length } = this.#model?.get(key) ?? []
-    const found = attempt(() => (this.#log ??= this.#openLog()).peek(key))
-    return found instanceof DiskError || (found instanceof Uint8Array && found.length !== length)
-  }
-
   /**
    * Corrupts a record. @returns an undo function, or undefined if this kind of corruption does not apply to the record
    */

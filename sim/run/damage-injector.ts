@@ -257,11 +257,7 @@ export class DamageInjector {
       replicas.filter((replica) => replica !== own && this.#keeps(replica, victim))
     const isAllowed = (victim: DiskEntry): boolean => {
       const key = keyOf(victim.key)
-      // How many good replicas of the record must remain after this damage. If the record's metadata and checksum are
-      // unreadable too, only a replica that is up to date with the log can repair it. Then two must remain, and if
-      // replicas may move in this scenario, the damage is not allowed at all.
-      const keepersMin = !own.disk.hasOnlyKey(victim.key) ? 1 : mayMove(this.#context.scenario) ? Infinity : 2
-      if (!isForged) return this.#corrupted.get(key) !== true && keepersOf(victim).length >= keepersMin
+      if (!isForged) return this.#corrupted.get(key) !== true && keepersOf(victim).length > 0
       const honest = keepersOf(victim).filter(({ node }) => !this.#outvoted.has(node.name))
       const holders = replicas.filter(({ records }) => records.has(nameOf(victim.key)))
       return !this.#corrupted.has(key) && 2 * honest.length > holders.length

@@ -36,9 +36,6 @@ export const sizeOf = (chunks: readonly Chunk[]): number => chunks.reduce((sum, 
  */
 const MARK = 0x7f
 const MARK_AT = 4
-/** The tag of a chunk that is in the reference itself, and where the first one begins if its length takes one byte. */
-const INLINE_TAG = 0x0a
-const SHORT_CHUNK_AT = MARK_AT + 3
 
 export const isReference = (stored: Uint8Array): boolean => stored.length > MARK_AT && stored[MARK_AT] === MARK
 
@@ -108,10 +105,7 @@ export function largeHeadOf(stored: DiskEntry, bytesMin: number): ValueHead | un
  */
 export function describeDamage(stored: DiskEntry, reason: string): Damage {
   const head = headOf(stored)
-  if (head !== undefined) return { key: stored.key, reason, head }
-  // The reference itself is damaged. The beginning of the value in it has the checksum by which a repair finds a copy.
-  const beginsInline = stored.value[MARK_AT + 1] === INLINE_TAG
-  return { key: stored.key, reason, bytes: beginsInline ? stored.value.subarray(SHORT_CHUNK_AT) : stored.value }
+  return head === undefined ? { key: stored.key, reason, bytes: stored.value } : { key: stored.key, reason, head }
 }
 
 /**

@@ -20,11 +20,8 @@ import type { RecordName } from '../context/record-repairs.js'
 export interface Remains {
   /** The record's header: its metadata, without the value. Undefined if no part of the record can be trusted. */
   readonly head: RecordHeader | undefined
-  /**
-   * For a record whose header is lost: its stored checksum, and the checksum computed from its stored bytes. One of the
-   * two may be the checksum of the undamaged record.
-   */
-  readonly checksums: readonly number[]
+  /** For a record whose header is lost: the untrusted bytes that the disk has in its place. */
+  readonly bytes?: Uint8Array
   /** Set if the record is a hole. */
   readonly hole: Uint8Array | undefined
   /** Identifies the damage: reading the same damaged record again gives the same id. */
@@ -64,10 +61,10 @@ export function extractRemains({ key, head: first, bytes }: Damage): Remains {
     first === undefined
       ? hole && headOf(key, hole)
       : unlessUndecodable(() => decodeRecordHeader(key, first.head, first.restBytes))
-  if (head !== undefined) return { head, checksums: [], hole, id: `head ${head.revision} ${head.checksum}` }
-  if (hole !== undefined) return { head, checksums: [], hole, id: `hole ${keyText(hole)}` }
-  const checksums = bytes === undefined || bytes.length < 4 ? [] : [storedChecksum(bytes), computeChecksum(key, bytes)]
-  return { head, checksums, hole, id: `bytes ${checksums.join()}` }
+  if (head !== undefined) return { head, hole, id: `head ${head.revision} ${head.checksum}` }
+  if (hole !== undefined) return { head, hole, id: `hole ${keyText(hole)}` }
+  if (bytes === undefined || bytes.length < 4) return { head, hole, id: 'bytes' }
+  return { head, bytes: Buffer.from(bytes), hole, id: `bytes ${storedChecksum(bytes)},${computeChecksum(key, bytes)}` }
 }
 
 /**
@@ -118,20 +115,32 @@ export function copyInMemory(
   return { kind: 'record', record: encodeValueRecord(doubleBuffer.dataKey(bucket, key), known.value) }
 }
 
+/** A record begins with its checksum. In a reference to a value in the log, that checksum is at offset 7. */
+const CHECKSUM_OFFSETS = [0, 7]
+
+/** Whether damaged bytes have the checksum of `copy`, or are intact once it replaces theirs. */
+function hasChecksumOf(storageKey: Uint8Array, bytes: Uint8Array, copy: Uint8Array): boolean {
+  return CHECKSUM_OFFSETS.filter((at) => at + 4 <= bytes.length).some((at) => {
+    const patched = Buffer.from(bytes)
+    patched.set(copy.subarray(0, 4), at)
+    return patched.equals(bytes) || isIntact(storageKey, patched)
+  })
+}
+
 /**
  * Restores a damaged record from the first of `copies` (other members' versions) that matches the damaged record's
  * checksum. The copies may be of any age, or invalid. Undefined if none matches.
  */
 export function restoreRecord(
   storageKey: Uint8Array,
-  { head, checksums }: Remains,
+  { head, bytes }: Remains,
   copies: ReadonlyArray<Uint8Array | undefined>
 ): Uint8Array | undefined {
   for (const copy of copies) {
     const stored = copy && unlessUndecodable(() => decodeValueRecord(storageKey, copy))
     if (copy === undefined || stored === undefined) continue
     if (head === undefined) {
-      if (checksums.includes(storedChecksum(copy))) return Buffer.from(copy)
+      if (bytes !== undefined && hasChecksumOf(storageKey, bytes, copy)) return Buffer.from(copy)
     } else if (stored.revision === head.revision) {
       // Re-encode the copy with the expiry from the local record's header. The copy may have another expiry, because
       // changing the expiry does not change the revision.
