@@ -117,6 +117,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   base: { modules: [], files: ['protocols/types/index.ts'], packages: PURE_MODULES, pure: true },
   ...Object.fromEntries(CORES.map((name) => [name, core])),
   'core/membership': { ...core, files: ['protocols/limits.ts'] },
+  'core/redis': { ...core, packages: [...core.packages, 'croner'] },
   'core/transactions': { ...core, modules: [...core.modules, 'core/placement', 'core/kv', 'core/redis'] },
   ports: core,
   node: { modules: ['base', 'protocols', 'ports', ...CORES], packages: PURE_MODULES, pure: true },
@@ -269,8 +270,12 @@ export const IMPURE_NAMES: ReadonlySet<string> = new Set([
   'eval'
 ])
 
-/** Exceptions for single files of pure modules: a snapshot is read and sent as an asynchronous stream. */
+/**
+ * Exceptions for single files of pure modules: a snapshot is read and sent as an asynchronous stream, and the cron
+ * library takes a given time as a `Date`.
+ */
 export const IMPURE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
+  'src/core/redis/types/job-schedule.ts': ['Date'],
   'src/node/snapshots/snapshot-sender.ts': ['async', 'await'],
   'src/disk/log/read-view.ts': ['async', 'await', 'Promise']
 }

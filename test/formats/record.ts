@@ -34,6 +34,8 @@ const WRITES = [
   `QUEUE.FAIL ${QUEUE} failed worker bounced`,
   `QUEUE.ADD ${QUEUE} 0 5 1000 waiting {"n":3}`,
   `QUEUE.ADD ${QUEUE} 86400000 5 1000 delayed {"n":4}`,
+  `QUEUE.ADDWITH ${QUEUE} group id KEEP 86400000 5 1000 grouped {"n":5}`,
+  `QUEUE.SCHEDULE ${QUEUE} yearly @yearly UTC SKIP 5 1000 {"n":6}`,
   ...['SELECT 7', 'SET cleared x', 'FLUSHDB', 'SET kept y', 'SELECT 0']
 ]
 
@@ -76,7 +78,9 @@ const READS = [
   'BITPOS bitmap 1',
   'PFCOUNT visitors',
   'GEODIST places Palermo Catania km',
-  `QUEUE.FAILED ${QUEUE} 9`,
+  `QUEUE.JOBS ${QUEUE} FAILED 9`,
+  `QUEUE.SCHEDULES ${QUEUE} 0`,
+  `ZRANGE ${QUEUE}order 0 -1`,
   `HGETALL ${QUEUE}jobs`,
   `HGETALL ${QUEUE}state`,
   `ZRANGE ${QUEUE}waiting 0 -1 WITHSCORES`,

@@ -1,4 +1,4 @@
-import { isWrite, TIMEOUT_MS_DEFAULT } from './backend.js'
+import { isWrite } from './backend.js'
 import type {
   Backend,
   Program,
@@ -9,12 +9,12 @@ import type {
   Transaction,
   TransactionResponse
 } from './backend.js'
-import { abortError, closedError, unchangedError, withCallerStack } from './errors.js'
+import { abortError, closedError, isStoreFault, unchangedError, withCallerStack } from './errors.js'
 import type { GoKeyDbError, Outcome } from './errors.js'
 import { LockAcquirer } from './lock-queue.js'
 import { MessagePublisher } from './message-publisher.js'
 import { scopeToRequest } from './request-scope.js'
-import { abortable, within } from './time.js'
+import { abortable } from './time.js'
 import { UpdateQueue } from './update-queue.js'
 
 /** The maximum number of keys in one page of a listing. */
@@ -28,6 +28,8 @@ export class BackendHandle {
   /** The running queue workers. */
   readonly workers = new Set<{ close(): Promise<void> }>()
   readonly locks = scopeToRequest(() => new LockAcquirer())
+  /** How many requests have failed by a fault of this backend's store. */
+  faultCount = 0
   readonly #closing = new AbortController()
   #isCloseRequested = false
   #pendingCount = 0
@@ -66,7 +68,12 @@ export class BackendHandle {
    */
   request<Result>({ signal }: RequestOptions, outcome: Outcome, send: () => Promise<Result>): Promise<Result> {
     if (signal?.aborted === true) return Promise.reject(abortError(signal, 'unchanged'))
-    return abortable(send(), signal, (aborted) => abortError(aborted, outcome))
+    return abortable(send().catch(this.#countFault), signal, (aborted) => abortError(aborted, outcome))
+  }
+
+  readonly #countFault = (error: unknown): never => {
+    if (isStoreFault(error)) this.faultCount++
+    throw error
   }
 
   transact(transaction: Transaction, options: RequestOptions): Promise<TransactionResponse> {
@@ -111,11 +118,7 @@ export class BackendHandle {
   async close(): Promise<void> {
     if (!this.#isCloseRequested) this.backend.prepareClose?.()
     this.#isCloseRequested = true
-    if (this.workers.size > 0) {
-      // The wait has a timeout, because a handler may itself be waiting for `close`.
-      const closed = Promise.all(Array.from(this.workers, (worker) => worker.close()))
-      await within(closed, this.backend.timeoutMs ?? TIMEOUT_MS_DEFAULT, closedError).catch(() => false)
-    }
+    if (this.workers.size > 0) await Promise.all(Array.from(this.workers, (worker) => worker.close()))
     this.#closed ??= new Promise<void>((resolve) => {
       this.#onIdle = resolve
       if (this.#pendingCount === 0) resolve()

@@ -621,7 +621,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * Unless another `open` shares it, an embedded node at once tells its cluster that it is stopping. If a partition
    * would lose its quorum, the node waits up to `tuning.stopGraceMs` for other members to take over.
    *
-   * Queue workers are closed first. The database stays open for their handlers, for at most its timeout.
+   * Queue workers are closed first. The database stays open for their handlers, for at most their `grace`.
    */
   close(): Promise<void> {
     return this.#view.handle.close()

@@ -98,6 +98,10 @@ const TEMPORARY_CODES: ReadonlySet<ErrorCode> = new Set([
 export const isTemporary = (error: unknown): error is GoKeyDbError =>
   error instanceof GoKeyDbError && TEMPORARY_CODES.has(error.code)
 
+/** Whether a call has failed because of the store's condition, whatever it requested. */
+export const isStoreFault = (error: unknown): boolean =>
+  isTemporary(error) || (error instanceof GoKeyDbError && ['disk_full', 'crashed'].includes(error.code))
+
 /** An error of a call that has changed nothing. */
 export const unchangedError = (code: ErrorCode, message: string, cause?: unknown): GoKeyDbError =>
   new GoKeyDbError(message, { code, outcome: 'unchanged', cause })

@@ -5,16 +5,22 @@ import type { ListedKey } from '../keys/key-tree.js'
 
 export type JobCounts = readonly [waiting: number, delayed: number, active: number, failed: number]
 
-export interface FailedJob {
+export const JOB_STATES = ['waiting', 'delayed', 'active', 'failed'] as const
+export type JobState = (typeof JOB_STATES)[number]
+
+export interface ListedJob {
+  /** Unique, unlike `id`. */
+  readonly uid: Bytes
   readonly id: Bytes
+  readonly group: Bytes | null
   readonly data: Bytes
-  readonly error: Bytes
+  readonly error: Bytes | null
   readonly attemptCount: number
-  /** Unix time in ms. */
-  readonly failedAtMs: number
+  /** Unix time in ms at which the job is due, its lease ends, or it failed. */
+  readonly atMs: number
 }
 
-/** Where a page of failed jobs begins. Empty for the first page. */
+/** Where a page of jobs begins. Empty for the first page. */
 export type JobCursor = ReadonlyArray<string | number>
 
 export interface QueueLayout {
@@ -27,12 +33,14 @@ export interface QueueLayout {
   nameOf(queue: Bytes): Bytes
   /** Returns undefined if the keys turn out not to be a queue. */
   count(database: DatabaseClient, queue: Bytes): Promise<JobCounts | undefined>
-  /** Reads a page of failed jobs, the newest first. */
-  readFailed(
+  /** The states whose jobs can be read. */
+  readonly states: readonly JobState[]
+  readJobs(
     database: DatabaseClient,
     queue: Bytes,
-    cursor: JobCursor
-  ): Promise<{ jobs: FailedJob[]; next: JobCursor | undefined }>
+    cursor: JobCursor,
+    state: JobState
+  ): Promise<{ jobs: ListedJob[]; next: JobCursor | undefined }>
 }
 
 const PAGE_JOB_COUNT = 20
@@ -48,21 +56,35 @@ export const LIBRARY: QueueLayout = {
     const [counts] = await database.send([['QUEUE.COUNTS', queue]], { isRead: true })
     return Array.isArray(counts) ? (counts as [number, number, number, number]) : undefined
   },
-  async readFailed(database, queue, cursor) {
-    type Row = [id: Bytes, data: Bytes, failures: number, addedAt: number, failedAt: Bytes, error: Bytes]
+  states: JOB_STATES,
+  async readJobs(database, queue, cursor, state) {
+    type Text = Bytes | null
+    type Row = [
+      uid: Bytes,
+      data: Bytes,
+      failures: number,
+      _: number,
+      id: Text,
+      group: Text,
+      _: unknown,
+      at: Bytes,
+      error: Text
+    ]
     const read = async (count: number, after: JobCursor): Promise<Row[]> =>
-      (await database.run([['QUEUE.FAILED', queue, count, ...after]]))[0] as Row[]
+      (await database.run([['QUEUE.JOBS', queue, state, count, ...after]]))[0] as Row[]
     const rows = await read(PAGE_JOB_COUNT, cursor)
     // Large jobs make a page short, so only another read tells whether it is the last.
     const last = rows.at(-1)
-    const next = last && [last[4], last[0]]
+    const next = last && [last[7], last[0]]
     return {
-      jobs: rows.map(([id, data, attemptCount, , at, error]) => ({
-        id,
+      jobs: rows.map(([uid, data, attemptCount, , id, group, , at, error]) => ({
+        uid,
+        id: id ?? uid,
+        group,
         data,
         error,
         attemptCount,
-        failedAtMs: Number(at)
+        atMs: Number(at)
       })),
       next: next && (await read(1, next)).length > 0 ? next : undefined
     }
@@ -88,20 +110,23 @@ export const BULLMQ: QueueLayout = {
     const waiting = (await read('LLEN', 'wait')) + (await read('LLEN', 'paused')) + (await read('ZCARD', 'prioritized'))
     return [waiting, await read('ZCARD', 'delayed'), await read('LLEN', 'active'), await read('ZCARD', 'failed')]
   },
-  async readFailed(database, queue, [first = 0]) {
+  states: ['failed'],
+  async readJobs(database, queue, [first = 0]) {
     const next = Number(first) + PAGE_JOB_COUNT
     const [ids] = (await database.run([['ZREVRANGE', `${queue}failed`, first, next]])) as [Bytes[]]
-    const jobs: FailedJob[] = []
+    const jobs: ListedJob[] = []
     for (const id of ids.slice(0, PAGE_JOB_COUNT)) {
       const [fields] = await database.run([['HMGET', queue + id, 'data', 'failedReason', 'atm', 'finishedOn']])
       const [data, error, attempts, at] = fields as Array<Bytes | null>
       if (at !== null)
         jobs.push({
+          uid: id,
           id,
+          group: null,
           data: data ?? NO_BYTES,
-          error: error ?? NO_BYTES,
+          error: error ?? null,
           attemptCount: Number(attempts),
-          failedAtMs: Number(at)
+          atMs: Number(at)
         })
     }
     return { jobs, next: ids.length > PAGE_JOB_COUNT ? [next] : undefined }

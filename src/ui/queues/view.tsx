@@ -7,8 +7,9 @@ import { DatabasePicker, databaseOf, describeOtherDatabases, useDatabases, withP
 import { allows, scopesOf } from '../keys/permissions.js'
 import { Badge, Card, type Column, ErrorNotice, formatCount, PageButtons, Table, useKeptFocus } from '../parts/index.js'
 import { PAGE_QUEUE_COUNT, findQueues, intersectPrefixes } from './discovery.js'
-import { FailedJobs } from './failed-jobs.js'
-import { BULLMQ, type JobCounts, LIBRARY, type QueueLayout } from './layouts.js'
+import { Jobs, titleOf } from './jobs.js'
+import { BULLMQ, JOB_STATES, type JobCounts, type JobState, LIBRARY, type QueueLayout } from './layouts.js'
+import { Schedules } from './schedules.js'
 
 /** Queues are polled, because a delayed job becomes due without any write. */
 const POLL_MS = 3000
@@ -25,7 +26,8 @@ function Queues({ permissions }: { readonly permissions: TokenPermissions }): JS
   const db = databaseOf(parameters, permissions)
   const database = useMemo(() => new DatabaseClient(db), [db])
   const { databases } = useDatabases()
-  const shared = { database, permissions, opened: parseKey(parameters.get('queue') ?? '') }
+  const state = JOB_STATES.find((each) => each === parameters.get('state')) ?? 'failed'
+  const shared = { database, permissions, state, opened: parseKey(parameters.get('queue') ?? '') }
   const empty = allows(permissions, 'read', db, { kind: 'prefix', bytes: LIBRARY.root })
     ? `No queue of db.queue() has jobs in this database. ${describeOtherDatabases(databases, db)}`
     : 'No queue that your token may read has jobs in this database.'
@@ -46,13 +48,14 @@ interface ListProps {
   readonly permissions: TokenPermissions
   readonly layout: QueueLayout
   readonly title: string
-  /** The queue whose failed jobs are shown. */
+  /** The queue and the state whose jobs are shown. */
   readonly opened: Bytes
+  readonly state: JobState
   /** The text for an empty list. Without it, an empty list is hidden. */
   readonly empty?: string
 }
 
-function QueueList({ database, permissions, layout, title, opened, empty }: ListProps): JSX.Element {
+function QueueList({ database, permissions, layout, title, opened, state, empty }: ListProps): JSX.Element {
   const db = database.number
   const readable = scopesOf(permissions, 'read').filter(
     (scope) => scope.kind === 'prefix' && allows(permissions, 'read', db, scope)
@@ -86,16 +89,20 @@ function QueueList({ database, permissions, layout, title, opened, empty }: List
   )
   const columns: Array<Column<QueueRow>> = [
     { title: 'Queue', cell: link },
-    ...['Waiting', 'Delayed', 'Active'].map((state, at) => ({
-      title: state,
-      cell: ({ counts }: QueueRow) => formatCount(counts[at]!),
+    ...JOB_STATES.map((each, at) => ({
+      title: titleOf(each),
+      cell({ queue, counts }: QueueRow) {
+        const text = formatCount(counts[at]!)
+        if (counts[at] === 0 || !layout.states.includes(each)) return text
+        const href = hashFor('queues', { db: String(db), queue: keyText(queue), state: each })
+        return (
+          <a href={href} aria-label={`${text} ${each} jobs`}>
+            {each === 'failed' ? <Badge tone="critical">{text}</Badge> : text}
+          </a>
+        )
+      },
       isNumber: true
-    })),
-    {
-      title: 'Failed',
-      cell: ({ counts: [, , , failed] }) => (failed === 0 ? '0' : <Badge tone="critical">{formatCount(failed)}</Badge>),
-      isNumber: true
-    }
+    }))
   ]
   const isPaged = starts.length > 1 || next !== undefined
   return (
@@ -104,7 +111,7 @@ function QueueList({ database, permissions, layout, title, opened, empty }: List
         <Card
           title={title}
           class="queues-list"
-          actions={rows.length > 0 && <small class="muted">Choose a queue to see its failed jobs.</small>}
+          actions={rows.length > 0 && <small class="muted">Choose a queue or a count to see the jobs.</small>}
         >
           <ErrorNotice error={error} />
           {data && (
@@ -119,13 +126,21 @@ function QueueList({ database, permissions, layout, title, opened, empty }: List
           <PageButtons cursors={starts} next={next} onTurn={setStarts} />
         </Card>
       )}
-      {opened.startsWith(layout.root) && (
-        <FailedJobs
-          key={opened}
+      {layout === LIBRARY && opened.startsWith(layout.root) && (
+        <Schedules key={opened} database={database} queue={opened} />
+      )}
+      {opened.startsWith(layout.root) && layout.states.includes(state) && (
+        <Jobs
+          key={state + opened}
+          state={state}
           database={database}
           layout={layout}
           queue={opened}
-          mayChange={layout === LIBRARY && allows(permissions, 'write', db, { kind: 'prefix', bytes: opened })}
+          mayChange={
+            layout === LIBRARY &&
+            state === 'failed' &&
+            allows(permissions, 'write', db, { kind: 'prefix', bytes: opened })
+          }
           onChanged={reload}
         />
       )}

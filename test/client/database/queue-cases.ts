@@ -1,6 +1,13 @@
 /** Conformance cases for `db.queue`. Like those of `cases.ts`, they also run in browsers. */
 import * as v from 'valibot'
-import type { Database, GoKeyDbError, Queue } from '../../../src/client/database/index.js'
+import type {
+  AddOptions,
+  Database,
+  GoKeyDbError,
+  Queue,
+  Schedule,
+  ScheduleOptions
+} from '../../../src/client/database/index.js'
 import { equal, eventually, gate, ok, range, rejects, take } from './check.js'
 
 const NONE = { waiting: 0, delayed: 0, active: 0, failed: 0 }
@@ -18,7 +25,7 @@ export const QUEUE_CASES: Readonly<Record<string, (db: Database) => Promise<void
     await db.set('ordered:text', 'a')
     const add = (data: number, counter: string): Promise<string> =>
       db.transaction((tx) => {
-        const id = tx.with(queue).add(data, { delay: 20 })
+        const { id } = tx.with(queue).add(data, { delay: 20 })
         tx.incr(counter)
         return id
       })
@@ -36,20 +43,82 @@ export const QUEUE_CASES: Readonly<Record<string, (db: Database) => Promise<void
     equal(await take(db.keys({ prefix: 'queue:{ordered}:' })), [])
   },
 
-  async 'ignores a job whose id exists, and rejects invalid jobs'(db) {
+  async 'says what it did with a job whose id is waiting, and rejects invalid jobs'(db) {
     const queue = db.queue('{ids}later', v.string())
-    for (const delay of [1e9, 0]) equal(await queue.add('a', { id: 'ü', delay }), 'ü')
+    const add = async (data: string, options?: AddOptions): Promise<unknown[]> => [
+      (await queue.add(data, { id: 'ü', ...options })).status,
+      (await take(queue.jobs('delayed'))).map((job) => job.data)
+    ]
+    equal(await add('a', { delay: 1e9 }), ['added', ['a']])
+    equal(await add('b'), ['kept', ['a']])
+    equal(await add('c', { ifWaiting: 'replace' }), ['replaced', ['c']])
+    equal(await add('d', { ifWaiting: 'debounce' }), ['replaced', []])
+    equal(await db.transaction((tx) => tx.with(queue).add('e', { id: 'ü' })), { id: 'ü', status: 'kept' })
     await rejects(queue.addMany(['a', 1 as never]), 'invalid_argument', /items\[1] does not fit the schema/)
     await rejects(queue.add('a', { attempts: 0 }), 'invalid_argument', /options.attempts/)
-    equal([await queue.addMany([]), await queue.counts()], [[], { ...NONE, delayed: 1 }])
-    equal(await db.hash('queue:{ids}later:jobs').get('ü'), '"a"')
-    equal([await queue.retry('ü'), await queue.remove('ü'), await queue.remove('ü')], [false, true, false])
+    await rejects(queue.add('a', { ifWaiting: 'replace' }), 'invalid_argument', /needs an id/)
+    equal([await queue.addMany([]), await queue.counts()], [[], { ...NONE, waiting: 1 }])
+    await db.transaction((tx) => tx.with(queue).remove('ü'))
+    equal([await queue.retry('ü'), await queue.remove('ü'), await queue.counts()], [false, false, NONE])
+  },
+
+  async 'runs a job after the one with its id, and the jobs of a transaction or group in order'(db) {
+    const [queue, events] = [db.queue<string>('sequences'), [] as string[]]
+    await db.transaction((tx) => {
+      for (const id of ['z', 'y']) tx.with(queue).add(id, { id, attempts: 1 })
+      tx.with(queue).addMany(['g1', 'g2', 'g3'], { group: 'g' })
+    })
+    const worker = queue.work(
+      async ({ data }) => {
+        events.push(data)
+        if (data === 'z') equal((await queue.add('z again', { id: 'z' })).status, 'added')
+        await queue.counts()
+        events.push(`/${data}`)
+        if (data === 'z') throw new Error('failed')
+      },
+      { concurrency: 10, onError() {} }
+    )
+    await untilDrained(queue)
+    await worker.close()
+    const only = (letter: string): string => events.filter((each) => each.replace('/', '')[0] === letter).join()
+    equal(
+      [events.slice(0, 3), only('g'), only('z')],
+      [['z', 'y', 'g1'], 'g1,/g1,g2,/g2,g3,/g3', 'z,/z,z again,/z again']
+    )
+    equal(
+      (await take(queue.failed())).map(({ id, error }) => [id, error]),
+      [['z', 'failed']]
+    )
+  },
+
+  async 'runs each occurrence of a schedule once, also after a failed one'(db) {
+    const [queue, times] = [db.queue('scheduled'), [] as number[]]
+    const declare = async (options: ScheduleOptions): Promise<unknown> => (await queue.schedule('s', options)).status
+    const yearly = { cron: '0 0 1 1 *', timezone: 'Asia/Tokyo', data: { n: 1 } }
+    equal([await declare(yearly), await declare(yearly)], ['added', 'kept'])
+    const [{ nextAt = 0, cron, timezone, data } = {} as Schedule] = await queue.schedules()
+    equal([{ cron, timezone, data }, new Date(nextAt).toISOString().slice(5, 16)], [yearly, '12-31T15:00'])
+    for (const options of [
+      {},
+      { cron: '* * *' },
+      { cron: '0 0 30 2 *' },
+      { ...yearly, timezone: 'Mars' },
+      { cron: '5' }
+    ])
+      await rejects(declare(options), 'invalid_argument')
+    equal(await declare({ every: 20, attempts: 1 }), 'replaced')
+    const worker = queue.work(({ scheduledAt }) => ok(times.push(scheduledAt!) !== 2, 'fails'), { onError() {} })
+    await eventually(async () => times.length >= 4)
+    equal([await queue.unschedule('s'), await queue.unschedule('s'), await queue.schedules()], [true, false, []])
+    await untilDrained(queue)
+    await worker.close()
+    equal([times, await queue.counts()], [times.map((_, at) => times[0]! + 20 * at), { ...NONE, failed: 1 }])
   },
 
   async 'retries jobs, and keeps those that fail'(db) {
     const queue = db.queue('failing', v.string())
-    const thrown = await queue.add('throws', { attempts: 2, backoff: 1 })
-    const invalid = await db.queue('failing').add(7, { attempts: 1 })
+    const { id: thrown } = await queue.add('throws', { attempts: 2, backoff: 1 })
+    const { id: invalid } = await db.queue('failing').add(7, { attempts: 1 })
     const attempts: number[] = []
     const errors: unknown[] = []
     const worker = queue.work(
@@ -62,10 +131,7 @@ export const QUEUE_CASES: Readonly<Record<string, (db: Database) => Promise<void
     await untilDrained(queue)
     const [first, second] = (await take(queue.failed())).sort((a, b) => b.attempts - a.attempts)
     equal([first?.id, first?.data, first?.error, first?.attempts], [thrown, 'throws', 'no café', 2])
-    ok(
-      second?.data === 7 && second.error.includes('schema') && second.failedAt >= second.addedAt,
-      'the data is invalid'
-    )
+    ok(second?.data === 7 && second.error!.includes('schema') && second.at >= second.addedAt, 'the data is invalid')
     equal([await queue.retry(thrown), await queue.remove(invalid)], [true, true])
     await untilDrained(queue)
     await worker.close()
@@ -94,18 +160,21 @@ export const QUEUE_CASES: Readonly<Record<string, (db: Database) => Promise<void
     equal([await queue.counts(), await db.get('closing:count')], [{ ...NONE, waiting: 2 }, '3'])
   },
 
-  async 'requeues the job that a closing worker gives up'(db) {
-    const queue = db.queue('released')
+  async 'releases the job of a handler that outlasts the grace of its worker'(db) {
+    const [queue, started] = [db.queue('released'), gate<AbortSignal>()]
     await queue.add(null, { attempts: 1 })
-    // The error must be of the class that `db` uses, which in a browser is another copy.
-    const outage = Object.assign((await db.get('').catch((error: unknown) => error)) as Error, { code: 'no_quorum' })
-    await queue.work(() => Promise.reject(outage), { onError: () => {} }).close()
-    equal(await queue.counts(), { ...NONE, waiting: 1 })
+    const worker = queue.work(
+      ({ signal }) => new Promise((resolve) => (started.open(signal), (signal.onabort = resolve))),
+      { grace: 0, onError() {} }
+    )
+    const signal = await started.opened
+    await worker.close()
+    equal([signal.aborted, await queue.counts()], [true, { ...NONE, waiting: 1 }])
   },
 
   async 'discards the writes of a handler whose job was reclaimed'(db) {
     const queue = db.queue('reclaimed')
-    const id = await queue.add(null, { attempts: 1 })
+    const { id } = await queue.add(null, { attempts: 2 })
     const [paused, reclaimed, failed] = [gate(), gate(), gate<unknown>()]
     const old = queue.work(
       async (_job, tx) => {

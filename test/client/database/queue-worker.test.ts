@@ -1,111 +1,214 @@
 import { createDatabase, GoKeyDbError, onAbort, sleep } from '../../../src/client/database/index.js'
-import type { Backend, Database, ErrorCode, RawReply } from '../../../src/client/database/index.js'
+import type { Backend, ErrorCode, Job, RawReply, WorkOptions } from '../../../src/client/database/index.js'
+import { decodeReply, isError } from '../../../src/core/redis/index.js'
+import { MemoryRecordStore } from '../../core/redis/memory-record-store.js'
 import { expect, suite } from '../../harness.js'
-import { until } from '../../waiting.js'
-import { gate } from './check.js'
+import { block, until } from '../../waiting.js'
+import { gate, take } from './check.js'
 
 const failure = (code: ErrorCode): GoKeyDbError => new GoKeyDbError(code, { code, outcome: 'unknown' })
-const claimOf = (...ids: string[]): RawReply => [-1, ids.map((id) => [id, '1', 0, 0])]
-const untilAborted = (signal: AbortSignal): Promise<void> => new Promise((resolve) => onAbort(signal, resolve))
+const untilAborted = ({ signal }: Pick<Job, 'signal'>): Promise<void> =>
+  new Promise((resolve) => onAbort(signal, resolve))
+const forever = (): Promise<never> => new Promise(() => {})
 
-/**
- * A database whose backend gives each queue command the next of its `replies`, and then finds no job. Undefined is a lost
- * reply. `sent` gets the commands, without prefix and tokens.
- */
-function script(
-  replies: Record<string, Array<RawReply | Error | undefined>>,
-  timeoutMs = 60_000
-): { db: Database; sent: string[] } {
-  const sent: string[] = []
-  const backend: Partial<Backend> = {
-    timeoutMs,
-    async run({ commands }) {
-      const [command, , ...args] = commands[0]!
-      const name = command.replace('QUEUE.', '')
-      sent.push([name, ...args].join(' ').replace(/ [\da-f]{16}/g, ''))
-      const reply = replies[name]?.length ? replies[name].shift() : claimOf()
-      if (reply instanceof Error) throw reply
-      return { kind: 'committed', replies: reply === undefined ? undefined : [reply] }
-    },
-    async *watch(_request, signal) {
-      while (!signal.aborted) {
-        yield { kind: 'mark', position: 'p' }
-        await sleep(5, signal)
-      }
-    },
-    close: async () => void sent.push('close')
+/** The real queue commands behind a backend with faults. The store's clock stands still, so no lease expires. */
+class Fixture {
+  readonly store = new MemoryRecordStore()
+  /** The first command of each request, without `QUEUE.`. */
+  readonly sent: string[] = []
+  readonly errors: string[] = []
+  /** What happens to the next requests with that command. A `lost` one takes effect, and then fails. */
+  readonly faults: Record<string, Array<ErrorCode | 'lost' | 'silent'>> = {}
+  readonly db = createDatabase(this.#createBackend())
+  readonly queue = this.db.queue('q')
+  #changed = gate()
+
+  work(handler: (job: Job) => unknown, options?: WorkOptions): { close(): Promise<void> } {
+    const onError = (error: unknown): number => this.errors.push((error as GoKeyDbError).code ?? String(error))
+    return this.queue.work(handler, { onError, ...options })
   }
-  return { db: createDatabase(backend as Backend), sent }
+
+  count(name: string): number {
+    return this.sent.filter((each) => each === name).length
+  }
+
+  /** The attempts that each job in this state has used. */
+  async attempts(state: 'waiting' | 'delayed' | 'failed'): Promise<number[]> {
+    return (await take(this.queue.jobs(state))).map(({ attempts }) => attempts)
+  }
+
+  #createBackend(): Backend {
+    const readNext = (): string | undefined => this.store.keys.get('queue:{q}:next')?.read()
+    const changed = (): Promise<void> => this.#changed.opened
+    const backend: Partial<Backend> = {
+      run: async ({ commands }) => {
+        const name = commands[0]![0].replace('QUEUE.', '')
+        const fault = this.faults[name]?.shift()
+        this.sent.push(name)
+        if (fault === 'silent') return forever()
+        if (fault !== undefined && fault !== 'lost') throw failure(fault)
+        const reply = decodeReply(this.store.runCommand(commands[0] as readonly string[]))
+        this.#changed.open()
+        this.#changed = gate()
+        if (fault === 'lost') throw failure('write_unknown')
+        if (isError(reply)) return { kind: 'rolled-back', command: 0, message: reply.text }
+        return { kind: 'committed', replies: [reply as RawReply] }
+      },
+      async *watch(_request, signal) {
+        let value = readNext()
+        yield { kind: 'mark', position: 'p' }
+        while (!signal.aborted)
+          if (value === readNext()) await Promise.race([changed(), untilAborted({ signal })])
+          else
+            yield {
+              kind: 'changes',
+              changes: [{ kind: 'set', key: '', revision: 1, value: (value = readNext()) }],
+              position: 'p'
+            }
+      },
+      close: async () => void this.sent.push('close')
+    }
+    return backend as Backend
+  }
 }
 
-const withoutClaims = (sent: readonly string[]): string[] => sent.filter((each) => !each.startsWith('CLAIM'))
+async function withJob(faults: Fixture['faults'] = {}): Promise<Fixture> {
+  const fixture = new Fixture()
+  await fixture.queue.add(null, { attempts: 1 })
+  Object.assign(fixture.faults, faults)
+  return fixture
+}
+
+suite('a run of a job uses an attempt', ({ test }) => {
+  const HANDLERS: Record<string, [handler: (job: Job) => unknown, options: WorkOptions, message: RegExp]> = {
+    'throws the error of another cluster': [() => Promise.reject(failure('no_quorum')), {}, /no_quorum/],
+    'exceeds its timeout, and ignores its signal': [forever, { timeout: 1 }, /timeout/],
+    'blocks the event loop for longer than its lease': [
+      (job) => {
+        block(150)
+        return untilAborted(job)
+      },
+      { lease: 100 },
+      /blocked/
+    ]
+  }
+  for (const [name, [handler, options, message]] of Object.entries(HANDLERS))
+    test(`if its handler ${name}`, async () => {
+      const fixture = await withJob({ RENEW: ['silent'] })
+      fixture.work(handler, options)
+      await until('the run has ended', () => fixture.count('FAIL') + fixture.count('RELEASE') > 0)
+      expect.match((await take(fixture.queue.failed()))[0]?.error ?? '', message)
+      await fixture.db.close()
+    })
+
+  test('if it conflicts endlessly, also if that is reported only after an outage', async () => {
+    const fixture = await withJob({ ACK: ['contended'], FAIL: ['unreachable'] })
+    fixture.work(() => {})
+    await until('the failure is recorded', () => fixture.count('FAIL') === 2)
+    expect.equal([await fixture.attempts('failed'), fixture.errors], [[1], ['contended', 'unreachable']])
+    await fixture.db.close()
+  })
+})
+
+suite('a run of a job uses no attempt', ({ test }) => {
+  for (const code of ['no_quorum', 'disk_full', 'overloaded'] as const)
+    test(`if its commit fails with ${code}`, async () => {
+      const fixture = await withJob({ ACK: [code], RELEASE: [code] })
+      fixture.work(() => {})
+      await until('the run has ended', () => fixture.count('FAIL') > 0 || fixture.count('RELEASE') === 2)
+      expect.equal(await fixture.attempts('delayed'), [0])
+      await fixture.db.close()
+    })
+
+  test("if its handler wraps a fault of the queue's own store", async () => {
+    const fixture = await withJob({ GET: ['no_quorum'] })
+    fixture.work(() => fixture.db.command(['GET', 'k']).catch((cause) => Promise.reject(new Error('', { cause }))))
+    await until('the run has ended', () => fixture.count('FAIL') + fixture.count('RELEASE') > 0)
+    expect.equal(await fixture.attempts('delayed'), [0])
+    await fixture.db.close()
+  })
+
+  test('if the reply to its claim is lost', async () => {
+    const [fixture, started] = [await withJob({ CLAIM: ['lost'] }), gate<number>()]
+    fixture.work(({ attempt }) => started.open(attempt))
+    expect.is(await started.opened, 1)
+    await fixture.db.close()
+  })
+
+  test('if no renewal gets a response, and its signal aborts before the lease ends', async () => {
+    const [fixture, aborted, leaseMs] = [await withJob({ RENEW: ['silent'] }), gate(), 2000]
+    // Timers fire in the order of their times, however late.
+    const leaseEnded = sleep(leaseMs).then(() => 'the lease has ended')
+    const worker = fixture.work((job) => untilAborted(job).then(aborted.open), { lease: leaseMs })
+    expect.is(await Promise.race([aborted.opened, leaseEnded]), undefined)
+    await worker.close()
+    expect.equal([await fixture.attempts('waiting'), fixture.errors], [[0], ['lease_lost']])
+  })
+
+  test('if the database closes, which aborts and releases it after the grace', async () => {
+    const [fixture, closed] = [await withJob(), gate<boolean>()]
+    fixture.work(({ signal }) => fixture.db.close().then(() => closed.open(signal.aborted)), { grace: 1 })
+    expect.is(await closed.opened, true)
+    expect.equal([fixture.sent.slice(-2), fixture.errors], [['RELEASE', 'close'], ['closed']])
+    expect.is(fixture.store.runCommand(['QUEUE.COUNTS', 'queue:{q}:']), '*4\r\n:1\r\n:0\r\n:0\r\n:0\r\n')
+  })
+
+  test('if its worker closes before it has started', async () => {
+    const fixture = await withJob()
+    await fixture.work(() => expect.unreachable()).close()
+    expect.equal([await fixture.attempts('waiting'), fixture.errors], [[0], []])
+  })
+})
 
 suite('a queue worker', ({ test }) => {
-  test('claims at its start and when its watch has begun, and then sends nothing', async () => {
-    const { db, sent } = script({})
-    db.queue('q').work(() => {}, { lease: 100 })
-    await until('the watch has begun', () => sent.length >= 2)
-    await sleep(110)
-    await db.close()
-    expect.equal(sent, ['CLAIM 100 1', 'CLAIM 100 1', 'close'])
+  test('reports its own errors, and continues', async () => {
+    const [fixture, started] = [await withJob({ CLAIM: ['no_quorum', 'forbidden'] }), gate()]
+    fixture.work(() => started.open())
+    await started.opened
+    await fixture.db.close()
+    expect.equal(fixture.errors, ['no_quorum', 'forbidden'])
   })
 
-  test('reports errors and continues, and uses up no attempt in an outage', async () => {
-    const { db, sent } = script({
-      CLAIM: [failure('no_quorum'), undefined, claimOf('a'), claimOf('b'), failure('forbidden')],
-      ACK: [failure('write_unknown'), failure('disk_full')],
-      FAIL: [failure('unreachable')]
-    })
-    const codes: string[] = []
-    db.queue('q').work(() => {}, { onError: (error) => codes.push((error as GoKeyDbError).code) })
-    await until('all errors are reported', () => codes.length === 5)
-    await db.close()
-    expect.equal(codes, ['no_quorum', 'write_unknown', 'disk_full', 'unreachable', 'forbidden'])
-    expect.equal(withoutClaims(sent), ['ACK a', 'RENEW 0 a', 'ACK b', 'FAIL b disk_full', 'close'])
-  })
-
-  test('counts endless conflicts as a failed attempt', async () => {
-    const { db, sent } = script({ CLAIM: [claimOf('a')], ACK: [failure('contended')] })
-    db.queue('q').work(() => {}, { onError: () => {} })
-    await db.close()
-    expect.equal(withoutClaims(sent), ['ACK a', 'FAIL a contended', 'close'])
-  })
-
-  test('renews leases together, and aborts a job whose renewal is rejected or remains unconfirmed', async () => {
-    const { db, sent } = script({
-      CLAIM: [claimOf('a', 'b')],
-      RENEW: [[1, 0], ...Array<Error>(9).fill(failure('no_quorum'))]
-    })
-    const aborted: string[] = []
-    db.queue('q').work(({ id, signal }) => untilAborted(signal).then(() => aborted.push(id)), {
-      concurrency: 2,
-      lease: 100,
-      onError: () => {}
-    })
-    await db.close()
-    expect.equal(aborted, ['b', 'a'])
-    expect.equal([...new Set(withoutClaims(sent))].sort(), [
-      'RENEW 0 a',
-      'RENEW 0 b',
-      'RENEW 100 a',
-      'RENEW 100 a b',
-      'close'
-    ])
+  test('aborts a job that was removed, and only then starts the next one of its group', async () => {
+    const [fixture, events] = [new Fixture(), [] as string[]]
+    for (const id of 'ab') await fixture.queue.add(null, { id, group: 'g' })
+    fixture.work(
+      async (job) => {
+        events.push(job.id)
+        if (job.id === 'a')
+          await fixture.queue
+            .remove('a')
+            .then(() => untilAborted(job))
+            .then(() => events.push('aborted'))
+      },
+      { concurrency: 2, lease: 1500 }
+    )
+    await until('both have run', () => events.length === 3)
+    await fixture.db.close()
+    expect.equal(events, ['a', 'aborted', 'b'])
   })
 
   test('keeps a closing database open for its handlers', async () => {
-    const { db, sent } = script({ CLAIM: [claimOf('a')] })
-    db.queue('q').work(() => db.queue('other').remove('b'))
-    await db.close()
-    expect.equal(withoutClaims(sent), ['REMOVE b', 'ACK a', 'close'])
-    expect.throws(() => db.queue('q').work(() => {}), /closed/)
+    const fixture = await withJob()
+    const closed = gate<Promise<void>>()
+    fixture.work(() => {
+      closed.open(fixture.db.close())
+      return fixture.db.queue('other').remove('b')
+    })
+    await closed.opened
+    expect.equal(fixture.sent.filter((each) => each !== 'CLAIM').slice(1), ['REMOVE', 'ACK', 'close'])
+    expect.throws(() => fixture.work(() => {}), /closed/)
   })
 
-  test('releases the job of a handler that outlasts the timeout of close', async () => {
-    const { db, sent } = script({ CLAIM: [claimOf('a')] }, 10)
-    const closed = gate<boolean>()
-    db.queue('q').work(({ signal }) => db.close().then(() => closed.open(signal.aborted)), { onError: () => {} })
-    expect.is(await closed.opened, true)
-    expect.equal(withoutClaims(sent), ['RENEW 0 a', 'close'])
+  test('leaves a job to the worker that took the last one, so idle workers send nothing', async () => {
+    const fixture = new Fixture()
+    for (let left = 50; left > 0; left--) fixture.work(() => {})
+    await until('all watch', () => fixture.count('CLAIM') === 100)
+    for (let count = 1; count <= 100; count++) {
+      await fixture.queue.add(count)
+      await until('the job is completed', () => fixture.count('ACK') === count)
+    }
+    await fixture.db.close()
+    expect.ok(fixture.count('CLAIM') - 100 <= 150, `${fixture.count('CLAIM') - 100} claims for 100 jobs`)
   })
 })

@@ -11,7 +11,9 @@ class QueueStore extends MemoryRecordStore {
   send(command: string): Reply {
     const [name, ...args] = command.split(' ')
     const reply = this.runCommand([`QUEUE.${name}`, 'q:', ...args])
-    return /^[-+](\w+)/.exec(reply)?.[1] ?? decodeReply(reply)
+    if (name !== 'CLAIM' || reply.startsWith('-')) return /^[-+](\w+)/.exec(reply)?.[1] ?? decodeReply(reply)
+    const [waitMs, jobs] = decodeReply(reply) as [number, Reply[][]]
+    return [waitMs, jobs.map((fields) => fields.slice(0, 4))]
   }
 
   /** Claims jobs for 100 ms. @returns their ids */
@@ -21,6 +23,11 @@ class QueueStore extends MemoryRecordStore {
 
   expectReplies(replies: Readonly<Record<string, Reply>>): void {
     for (const [command, reply] of Object.entries(replies)) expect.equal(this.send(command), reply, command)
+  }
+
+  /** Claims and completes the jobs that are due. @returns their ids */
+  complete(): string[] {
+    return this.claim('c').filter((id) => this.send(`ACK ${id} c`) === 'OK')
   }
 }
 
@@ -41,7 +48,9 @@ suite('the queue commands', ({ test }) => {
       'CLAIM w 100 9': [50, [['a', '1', 0, 1000]]],
       'ACK a w': 'OK',
       'ACK b t': 'OK',
-      'REMOVE c': 1
+      'REMOVE c': 1,
+      'ACK c u': 'LEASELOST',
+      'RELEASE u 0 c': 1
     })
     store.expectNoLeak()
   })
@@ -50,11 +59,12 @@ suite('the queue commands', ({ test }) => {
     for (const commands of [
       'RENEW 0 a old',
       'FAIL a old why;RETRY a',
-      'REMOVE a;ADD 0 1 0 a 2',
+      'RELEASE old 0',
+      'REMOVE a;FAIL a old why;ADD 0 1 0 a 2',
       'ACK a old;ADD 0 1 0 a 2'
     ]) {
       const store = new QueueStore()
-      store.send('ADD 0 1 0 a 1')
+      store.send(`ADD 0 ${commands.startsWith('RENEW') ? 2 : 1} 0 a 1`)
       store.claim('old')
       for (const command of commands.split(';')) store.send(command)
       expect.equal(store.claim('new'), ['a'])
@@ -69,7 +79,7 @@ suite('the queue commands', ({ test }) => {
 
   test('put a job whose lease has expired before the backlog, unless it was renewed', () => {
     const store = new QueueStore()
-    store.send('ADD 0 1 0 a 1 b 2 c 3')
+    store.send('ADD 0 2 0 a 1 b 2 c 3')
     store.claim('t', 2)
     store.timeMs += 99
     store.send('RENEW 100 a t')
@@ -86,8 +96,8 @@ suite('the queue commands', ({ test }) => {
       store.timeMs += Math.max(0, waitMs)
     }
     store.expectReplies({
-      'FAILED 9': [['a', '1', 4, 1000, '1070', '\xc3\xbc"']],
-      'FAILED 9 1070 a': [],
+      'JOBS FAILED 9': [['a', '1', 4, 1000, null, null, null, '1070', '\xc3\xbc"']],
+      'JOBS FAILED 9 1070 a': [],
       'RETRY a': 1,
       'CLAIM t 100 1': [100, [['a', '1', 0, 1000]]]
     })
@@ -95,15 +105,85 @@ suite('the queue commands', ({ test }) => {
 
   test('fail a job that crashes its workers, but not the jobs that were claimed with it', () => {
     const store = new QueueStore()
-    store.send('ADD 0 1 0 poison 1 x 2 y 3')
+    store.send('ADD 0 5 0 poison 1 x 2 y 3')
     let crashCount = 0
-    for (; store.timeMs < 6000; store.timeMs += 10) {
+    for (; store.timeMs < 8000; store.timeMs += 10) {
       const ids = store.claim('t')
       if (ids.includes('poison')) crashCount++
       else for (const id of ids) store.send(`ACK ${id} t`)
     }
-    expect.equal([crashCount, store.send('COUNTS')], [20, [0, 0, 0, 1]])
-    expect.match(JSON.stringify(store.send('FAILED 9')), /poison.*expired 20 times/)
+    expect.equal([crashCount, store.send('COUNTS')], [5, [0, 0, 0, 1]])
+    expect.match(JSON.stringify(store.send('JOBS FAILED 9')), /poison.*lease expired/)
+  })
+
+  test('give back the attempt of an expired lease whose worker releases it, even after the job has failed', () => {
+    for (const waitsMs of [[100], [100, 4999], [100, 5000]]) {
+      const store = new QueueStore()
+      store.send('ADD 0 1 0 a 1')
+      store.claim('t')
+      for (const ms of waitsMs) {
+        store.timeMs += ms
+        expect.equal(store.claim('u'), [])
+      }
+      expect.equal(store.send('COUNTS'), waitsMs[1] === 5000 ? [0, 0, 0, 1] : [0, 0, 1, 0])
+      store.expectReplies({ 'RELEASE t 0 a a': 1, 'CLAIM v 100 1': [100, [['a', '1', 0, 1000]]] })
+    }
+  })
+
+  test("alternate between a group's backlog and other jobs, at a cost that does not grow with it", () => {
+    const store = new QueueStore()
+    for (let from = 0; from < 20_000; from += 500)
+      store.send(`ADDWITH g  KEEP 0 1 0 ${Array.from({ length: 500 }, (_, at) => `${from + at} 1`).join(' ')}`)
+    for (const [at, command] of ['ADDWITH h  KEEP 0 1 0 h 1', 'ADD 0 1 0 plain 1', 'REMOVE 3'].entries()) {
+      store.timeMs++
+      store.send(command)
+      expect.equal(store.claim('t'), [[String(at), 'h'], [String(at), 'plain'], [String(at)]][at])
+      store.send(`ACK ${at} t`)
+      expect.ok(store.readCount + store.changedCount < 80, `${store.readCount} records read`)
+    }
+    expect.equal([store.complete(), store.complete()], [['4'], ['5']])
+  })
+
+  test('page through waiting and delayed jobs, blocked or not', () => {
+    const store = new QueueStore()
+    for (const command of ['ADDWITH g  KEEP 0 1 0 a 1 c 1', 'ADD 0 1 0 b 1 d 1', 'ADDWITH g  KEEP 9 1 0 e 1'])
+      store.send(command)
+    const list = (args: string): string => (store.send(`JOBS ${args}`) as string[][]).map(([uid]) => uid).join('')
+    expect.equal(['WAITING 3', 'WAITING 3 1000 c', 'DELAYED 3', 'ACTIVE 3'].map(list), ['abc', 'd', 'e', ''])
+  })
+
+  test('run or skip the occurrences that were missed, one at a time', () => {
+    for (const [missed, times] of Object.entries({ RUN: [1100, 1200, 1300], SKIP: [1100] })) {
+      const store = new QueueStore()
+      store.send(`SCHEDULE s 100  ${missed} 1 0 1`)
+      store.timeMs += 350
+      expect.is(store.send(`SCHEDULE s 100  ${missed} 1 0 1`), 'kept')
+      for (const time of times) expect.equal(store.complete(), [`s@${time}`])
+      store.expectReplies({
+        'CLAIM t 100 1': [50, []],
+        'REMOVE s@1400': 1,
+        'CLAIM u 100 1': [150, []],
+        'UNSCHEDULE s': 1
+      })
+      store.expectNoLeak()
+    }
+  })
+
+  test('run a daily schedule once on the days on which clocks change, and an hourly one each hour', () => {
+    const DAYS: Array<[cron: string, from: string, times: string]> = [
+      ['30 2 * * *', '2027-03-27', '27T01:30 28T01:00 29T00:30'],
+      ['30 2 * * *', '2027-10-30', '30T00:30 31T00:30 01T01:30'],
+      ['30 * * * *', '2027-03-28', '28T00:30 28T01:30 28T02:30'],
+      ['30 * * * *', '2027-10-31', '31T00:30 31T01:30 31T02:30']
+    ]
+    for (const [cron, from, times] of DAYS) {
+      const store = new QueueStore()
+      store.timeMs = Date.parse(from)
+      store.runCommand(['QUEUE.SCHEDULE', 'q:', 's', cron, 'Europe/Berlin', 'RUN', '1', '0', '1'])
+      store.timeMs += 1e9
+      const next = (): string => new Date(Number(store.complete()[0]!.slice(2))).toISOString().slice(8, 16)
+      expect.is([next(), next(), next()].join(' '), times)
+    }
   })
 
   test('bound their replies, and touch few records of a backlog', () => {
@@ -148,6 +228,14 @@ suite('the queue commands', ({ test }) => {
     }
   })
 
+  test('drain a group whose order a client has deleted', () => {
+    const store = new QueueStore()
+    store.send('ADDWITH g  KEEP 0 1 0 a 1 b 2 c 3')
+    store.runCommand(['DEL', 'q:order'])
+    expect.equal([store.complete(), store.complete(), store.complete()], [['a'], ['b'], ['c']])
+    store.expectNoLeak()
+  })
+
   test('change nothing if an argument is invalid, or a key has another type', () => {
     const store = new QueueStore()
     for (const command of [
@@ -156,7 +244,7 @@ suite('the queue commands', ({ test }) => {
       'ADD 0 1 0 a 1 b',
       'CLAIM t x 1',
       'RENEW 1 a t b',
-      'FAILED 1 2'
+      'JOBS FAILED 1 2'
     ])
       expect.is(store.send(command), 'ERR', command)
     store.runCommand(['SET', 'q:state', 'text'])

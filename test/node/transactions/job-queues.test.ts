@@ -1,17 +1,15 @@
 /** Sends the commands of the library's queue workers to a simulated cluster. */
 import type { World } from '../../../sim/world/world.js'
-import { Prng } from '../../../src/base/index.js'
 import type { Reply } from '../../../src/core/redis/index.js'
 import { buildCommandRequest, decodeCommandResponse } from '../../../src/server/commands/index.js'
 import type { CommandRequest } from '../../../src/server/commands/index.js'
 import { expect, suite } from '../../harness.js'
 import { startGrownCluster } from '../scaling-world.js'
-import { K0, K3, masterFor } from '../two-phase-world.js'
+import { K0, K3 } from '../two-phase-world.js'
 
 const QUEUE = `queue:{${K3}}:`
 /** A hash of how often each job's writes were applied. Of four partitions, it is not in the queue's. */
 const DONE = K0
-const LEASE_MS = 600
 const TIMEOUT_MS = 1000
 
 type Claimed = [waitMs: number, jobs: string[][]]
@@ -36,72 +34,8 @@ async function call(world: World, ...lines: string[]): Promise<Reply> {
 const addJobs = (world: World, count: number): Promise<Reply> =>
   call(world, `queue.add ${QUEUE} 0 99 10 ${Array.from({ length: count }, (_, id) => `${id} {}`).join(' ')}`)
 
-/** Workers that lose replies, fail jobs, and pause for longer than their leases. */
-class UnreliableWorkers {
-  rejectedCount = 0
-  isDrained = false
-  readonly #world: World
-  readonly #random: Prng
-  #claimCount = 0
-
-  constructor(world: World, random: Prng) {
-    this.#world = world
-    this.#random = random
-  }
-
-  async run(ms: number): Promise<void> {
-    for (let leftMs = ms; leftMs > 0 && !this.isDrained; leftMs -= 200) {
-      const token = `t${this.#claimCount++}`
-      this.#send([`queue.claim ${QUEUE} ${token} ${LEASE_MS} 2`], (reply) => {
-        if (!Array.isArray(reply) || this.#random.chance(1, 10)) return
-        const [waitMs, jobs] = reply as Claimed
-        this.isDrained ||= waitMs === -1
-        for (const [id] of jobs)
-          this.#world.events.after(1000 * this.#random.below(2 * LEASE_MS), () => this.#finish(id!, token))
-      })
-      await this.#world.run(200)
-    }
-  }
-
-  #finish(id: string, token: string): void {
-    if (this.#random.chance(1, 10)) return this.#send([`queue.fail ${QUEUE} ${id} ${token} thrown`], () => {})
-    this.#send([`hincrby ${DONE} ${id} 1`, `queue.ack ${QUEUE} ${id} ${token}`], (reply) => {
-      if (reply === 'operation_invalid') this.rejectedCount++
-    })
-  }
-
-  #send(lines: readonly string[], callback: (reply: Reply) => void): void {
-    send(this.#world, this.#random.pick(this.#world.running()).name, lines, callback)
-  }
-}
-
 suite('a job queue in a cluster', ({ test }) => {
   for (const partitions of [1, 4]) {
-    test(`applies each job's writes exactly once through crashes and cuts, with partitions: ${partitions}`, async () => {
-      const [seed, jobCount] = ['job queue 1', 80]
-      const world = await startGrownCluster(seed, 'abc', partitions)
-      const workers = new UnreliableWorkers(world, new Prng(seed))
-      expect.is(await addJobs(world, jobCount), jobCount)
-      for (const key of [QUEUE, DONE]) {
-        await workers.run(2000)
-        const { name: crashed } = masterFor(world, key)
-        world.crash(crashed)
-        await workers.run(2000)
-        world.start(crashed)
-        await workers.run(2000)
-        const { name: isolated } = masterFor(world, key)
-        world.partition([isolated], [...'abc'.replace(isolated, '')])
-        expect.not.ok(workers.isDrained, 'the faults hit a busy queue')
-        await workers.run(2000)
-        world.network.heal()
-      }
-      await workers.run(120_000)
-      await world.run(2 * LEASE_MS + TIMEOUT_MS)
-      expect.equal(await call(world, `hvals ${DONE}`), Array(jobCount).fill('1'))
-      expect.equal(await call(world, `queue.counts ${QUEUE}`), [0, 0, 0, 0])
-      expect.ok(workers.rejectedCount > 0, 'some workers have lost their leases')
-    })
-
     test(`is drained on a full disk, with partitions: ${partitions}`, async () => {
       const world = await startGrownCluster('full job queue', 'a', partitions)
       await addJobs(world, 256)

@@ -1,5 +1,6 @@
 import { KEY_SIZE_BYTES_MAX, TIME_MS_MAX } from '../../../../protocols/kv/limits.js'
 import {
+  checkChoice,
   checkFunction,
   checkInteger,
   checkKey,
@@ -10,10 +11,9 @@ import {
   mustBe,
   parseRequestOptions
 } from '../arguments.js'
-import type { Command, RawReply } from '../backend.js'
-import { lossyTextOf } from '../bytes.js'
+import type { Command } from '../backend.js'
 import type { Bytes } from '../bytes.js'
-import { asArray, asBytes, runCommands } from '../commands.js'
+import { asArray, asBytes, commandError, runCommands } from '../commands.js'
 import type { Encoding } from '../encodings.js'
 import { randomId } from '../lock-queue.js'
 import { andThen, resolveAll } from '../maybe-promise.js'
@@ -24,27 +24,47 @@ import type { Executor } from '../transactions/executor.js'
 import type { Transaction } from '../transactions/transaction.js'
 import type { CallOptions } from '../types.js'
 import type { View } from '../view.js'
-import type { AddOptions, FailedJob, Job, JobCounts, JobOptions, WorkOptions } from './types.js'
+import { decodeCounts, decodeListedJob, decodeSchedule, decodeStatus } from './replies.js'
+import type {
+  AddOptions,
+  AddResult,
+  Job,
+  JobCounts,
+  JobOptions,
+  JobState,
+  ListedJob,
+  RetryOptions,
+  Schedule,
+  ScheduleOptions,
+  WorkOptions
+} from './types.js'
 import { QueueWorker } from './worker.js'
 
-const JOB_OPTIONS = ['signal', 'timeout', 'delay', 'attempts', 'backoff'] as const
-const NAME_BYTES_MAX = KEY_SIZE_BYTES_MAX - 'queue:{}:waiting'.length
+/** The states of a job, in the order of `JobCounts`. */
+export const JOB_STATES = ['waiting', 'delayed', 'active', 'failed'] as const
+const RETRY_OPTIONS = ['signal', 'timeout', 'attempts', 'backoff'] as const
+const JOB_OPTIONS = [...RETRY_OPTIONS, 'delay', 'group'] as const
+const NAME_BYTES_MAX = KEY_SIZE_BYTES_MAX - 'queue:{}:schedules'.length
 const ID_BYTES_MAX = 256
 const ADD_JOB_COUNT_MAX = 1000
-const FAILED_PAGE_JOB_COUNT = 100
+const PAGE_JOB_COUNT = 100
+const INVALID_SCHEDULE = 'ERR invalid schedule: '
 
-/** A queue in a transaction: `tx.with(queue)`. Its jobs are added by the commit. */
+/** A queue in a transaction: `tx.with(queue)`. Its changes are made by the commit. */
 export interface TransactionQueue<Input = unknown> {
-  /** Like `queue.add`. @returns the job's id */
-  add(data: Input, options?: Omit<AddOptions, keyof CallOptions>): string
+  /** Like `queue.add`. The result gets its `status` at the commit. */
+  add(data: Input, options?: Omit<AddOptions, keyof CallOptions>): AddResult
   /** Like `queue.addMany`. @returns the jobs' ids */
   addMany(items: Iterable<Input>, options?: Omit<JobOptions, keyof CallOptions>): string[]
+  /** Like `queue.remove`. */
+  remove(id: string): void
 }
 
-/** A validated call of `add` or `addMany`. */
-interface Addition extends Write {
-  readonly ids: string[]
-  readonly options: CallOptions
+/** A validated call that adds jobs or a schedule. Its result is complete once `onCommitted` has been called. */
+interface Addition<Result> {
+  /** Undefined if there is nothing to add. */
+  readonly write: Write | undefined
+  readonly result: Result
 }
 
 /**
@@ -70,16 +90,43 @@ export class Queue<Data = unknown, Input = Data, Tx = Transaction> {
 
   /**
    * Adds a job, whose data is stored as up to 8 MiB of JSON.
-   * @returns the job's id
+   * @returns the job's id, and whether it was added. Only an option `id` can cause another status
    * @throws {GoKeyDbError} `invalid_argument` if the data does not fit the schema
    */
-  add(data: Input, options?: AddOptions): Promise<string> {
-    return this.#view.handle.call(async () => (await this.#send(this.#prepareOne(data, options)))[0]!)
+  add(data: Input, options?: AddOptions): Promise<AddResult> {
+    return this.#send(() => this.#prepareOne(data, options), options)
   }
 
   /** Adds up to 1,000 jobs atomically, in their order. @returns their ids */
   addMany(items: Iterable<Input>, options?: JobOptions): Promise<string[]> {
-    return this.#view.handle.call(() => this.#send(this.#prepareMany(items, options)))
+    return this.#send(() => this.#prepareMany(items, options), options)
+  }
+
+  /**
+   * Sets a schedule, each of whose occurrences becomes exactly one job. Their runs never overlap. Declaring the same
+   * schedule again changes nothing, so every instance may do it at each start. A change applies to future occurrences.
+   * @throws {GoKeyDbError} `invalid_argument` for a pattern or time zone that is invalid or has no occurrence
+   */
+  schedule(id: string, options: ScheduleOptions<Input>): Promise<AddResult> {
+    return this.#send(() => this.#prepareSchedule(id, options), options)
+  }
+
+  /** Deletes a schedule. The job of an occurrence that has already passed stays. @returns whether it existed */
+  unschedule(id: string, options?: CallOptions): Promise<boolean> {
+    return this.#executor.write(() => this.#change('QUEUE.UNSCHEDULE', id), Boolean, options)
+  }
+
+  /** The schedules, ordered by id. */
+  async schedules(options?: CallOptions): Promise<Schedule[]> {
+    const all: Schedule[] = []
+    let cursor = 0
+    do {
+      const command = ['QUEUE.SCHEDULES', this.#prefix, String(cursor)] as const
+      const [next, rows] = await this.#executor.read(() => command, asArray, options)
+      all.push(...asArray(rows).map(decodeSchedule))
+      cursor = Number(next)
+    } while (cursor !== 0)
+    return all.sort((left, right) => (left.id < right.id ? -1 : 1))
   }
 
   /**
@@ -100,80 +147,151 @@ export class Queue<Data = unknown, Input = Data, Tx = Transaction> {
     return this.#executor.read(() => ['QUEUE.COUNTS', this.#prefix], decodeCounts, options)
   }
 
-  /** The failed jobs, newest first. They stay until you retry or remove them, which you may do while iterating. */
-  async *failed(options?: CallOptions): AsyncGenerator<FailedJob, void> {
-    const first = ['QUEUE.FAILED', this.#prefix, String(FAILED_PAGE_JOB_COUNT)] as const
+  /** The jobs in a state, ordered by `at`; failed jobs newest first. A job that changes meanwhile may be missed or repeated. */
+  async *jobs(state: JobState, options?: CallOptions): AsyncGenerator<ListedJob, void> {
+    const first = [
+      'QUEUE.JOBS',
+      this.#prefix,
+      checkChoice('state', state ?? '', JOB_STATES)!,
+      String(PAGE_JOB_COUNT)
+    ] as const
     let page = await this.#executor.read(() => first, asArray, options)
     while (page.length > 0) {
-      yield* page.map(decodeFailedJob)
-      const [id, , , , failedAt] = asArray(page.at(-1))
-      page = await this.#executor.read(() => [...first, asBytes(failedAt), asBytes(id)], asArray, options)
+      yield* page.map(decodeListedJob)
+      const [uid, , , , , , , at] = asArray(page.at(-1))
+      page = await this.#executor.read(() => [...first, asBytes(at), asBytes(uid)], asArray, options)
     }
   }
 
-  /** Moves a failed job to the end of the queue, with all its attempts. @returns false if no failed job has this id */
-  retry(id: string, options?: CallOptions): Promise<boolean> {
-    return this.#changeJob('QUEUE.RETRY', id, options)
+  /** Short for `jobs('failed')`. You may retry or remove the jobs while iterating. */
+  failed(options?: CallOptions): AsyncGenerator<ListedJob, void> {
+    return this.jobs('failed', options)
   }
 
-  /** Deletes a job in any state. If its handler is running, it loses its lease. @returns whether the job existed */
+  /**
+   * Moves a failed job to the end of the queue, with all its attempts.
+   * @param id a job's `uid`, or its `id` for the last job with it that has failed
+   * @returns false if there is no such failed job
+   */
+  retry(id: string, options?: CallOptions): Promise<boolean> {
+    return this.#executor.write(() => this.#change('QUEUE.RETRY', id), Boolean, options)
+  }
+
+  /**
+   * Deletes jobs in any state. A running handler cannot commit any more, and is aborted at the next renewal of its lease.
+   * @param id a job's `uid`, or an `id` for all jobs with it
+   * @returns whether there was any
+   */
   remove(id: string, options?: CallOptions): Promise<boolean> {
-    return this.#changeJob('QUEUE.REMOVE', id, options)
+    return this.#executor.write(() => this.#change('QUEUE.REMOVE', id), Boolean, options)
   }
 
   /** @hidden */
   '~bind'(attempt: unknown): TransactionQueue<Input> {
     const executor = createTransactionExecutor(attempt as Attempt, this.#view)
-    const buffer = (addition: Addition): string[] => {
-      if (addition.ids.length > 0) executor.write(() => addition, Number, addition.options)
-      return addition.ids
+    const buffer = <Result>({ write, result }: Addition<Result>, { signal, timeout }: CallOptions = {}): Result => {
+      if (write !== undefined) executor.write(() => write, Number, { signal, timeout })
+      return result
     }
     return {
-      add: (data, options) => buffer(this.#prepareOne(data, options))[0]!,
-      addMany: (items, options) => buffer(this.#prepareMany(items, options))
+      add: (data, options) => buffer(this.#prepareOne(data, options), options as CallOptions),
+      addMany: (items, options) => buffer(this.#prepareMany(items, options), options as CallOptions),
+      remove: (id) => executor.write(() => this.#change('QUEUE.REMOVE', id), Number, undefined)
     }
   }
 
-  #changeJob(name: string, id: string, options: CallOptions | undefined): Promise<boolean> {
-    const build = (): Write => ({ key: `${this.#prefix}state`, commands: [[name, this.#prefix, checkKey('id', id)]] })
-    return this.#executor.write(build, Boolean, options)
+  #change(name: string, id: string): Write {
+    return { key: `${this.#prefix}state`, commands: [[name, this.#prefix, checkKey('id', id)]] }
   }
 
   /** Bypasses the executor, for which a lost reply is an error: the ids are known without one. */
-  async #send({ ids, commands, options }: Addition): Promise<string[]> {
-    const checked = parseRequestOptions(options)
-    if (ids.length > 0) await runCommands(this.#view, { commands: await commands, isReadOnly: false }, checked)
-    return ids
+  #send<Result>(prepare: () => Addition<Result>, options: CallOptions | undefined): Promise<Result> {
+    return this.#view.handle.call(async () => {
+      const [{ write, result }, checked] = [prepare(), parseRequestOptions(options ?? {})]
+      if (write === undefined) return result
+      const request = { commands: await write.commands, isReadOnly: false, toError: write.toError }
+      const replies = await runCommands(this.#view, request, checked)
+      write.onCommitted?.(replies?.[0])
+      return result
+    })
   }
 
-  #prepareOne(data: Input, options: AddOptions | undefined): Addition {
-    const given = checkOptions(options, [...JOB_OPTIONS, 'id'])
-    const id = given.id === undefined ? createJobId() : checkText('options.id', given.id, ID_BYTES_MAX)
-    return this.#prepare([{ id, name: 'data', data }], given)
+  #prepareOne(data: Input, options: AddOptions | undefined): Addition<AddResult> {
+    const given = checkOptions(options, [...JOB_OPTIONS, 'id', 'ifWaiting'])
+    if (given.id === undefined && given.ifWaiting !== undefined)
+      throw invalidArgument('options.ifWaiting', 'needs an id')
+    const uid = createUid()
+    const write = this.#addJobs([{ uid, name: 'data', data }], given)
+    return withStatus(given.id ?? uid, write, given.id === undefined ? 'added' : undefined)
   }
 
-  #prepareMany(items: Iterable<Input>, options: JobOptions | undefined): Addition {
+  #prepareMany(items: Iterable<Input>, options: JobOptions | undefined): Addition<string[]> {
     const all = checkList('items', items)
     if (all.length > ADD_JOB_COUNT_MAX)
       throw invalidArgument('items', `has ${all.length} jobs; add at most ${ADD_JOB_COUNT_MAX} at a time`)
-    const jobs = all.map((data, at) => ({ id: createJobId(), name: `items[${at}]`, data }))
-    return this.#prepare(jobs, checkOptions(options, JOB_OPTIONS))
+    const jobs = all.map((data, at) => ({ uid: createUid(), name: `items[${at}]`, data }))
+    const write = this.#addJobs(jobs, checkOptions(options, JOB_OPTIONS))
+    return { write: jobs.length === 0 ? undefined : write, result: jobs.map(({ uid }) => uid) }
   }
 
-  #prepare(
-    jobs: ReadonlyArray<{ readonly id: string; readonly name: string; readonly data: Input }>,
-    { delay = 0, attempts = 5, backoff = 1000, signal, timeout }: JobOptions
-  ): Addition {
+  #addJobs(
+    jobs: ReadonlyArray<{ readonly uid: string; readonly name: string; readonly data: Input }>,
+    { group, id, ifWaiting, delay = 0, ...rest }: AddOptions
+  ): Write {
     const settings = [
-      checkMs('options.delay', delay, 0, TIME_MS_MAX),
-      checkInteger('options.attempts', attempts, 1),
-      checkMs('options.backoff', backoff, 0, TIME_MS_MAX)
-    ].map(String)
-    const words = resolveAll(jobs.flatMap(({ id, name, data }) => [id, this.#encoding.encode(name, data)]))
-    const commands = andThen(words, (pairs): Command[] => [['QUEUE.ADD', this.#prefix, ...settings, ...pairs]])
-    return { key: `${this.#prefix}waiting`, commands, ids: jobs.map(({ id }) => id), options: { signal, timeout } }
+      checkName('options.group', group),
+      checkName('options.id', id),
+      checkChoice('options.ifWaiting', ifWaiting, ['keep', 'replace', 'debounce']) ?? 'keep',
+      String(checkMs('options.delay', delay, 0, TIME_MS_MAX)),
+      ...encodeRetries(rest)
+    ]
+    const words = resolveAll(jobs.flatMap(({ uid, name, data }) => [uid, this.#encoding.encode(name, data)]))
+    const commands = andThen(words, (pairs): Command[] => [['QUEUE.ADDWITH', this.#prefix, ...settings, ...pairs]])
+    return { key: `${this.#prefix}waiting`, commands }
+  }
+
+  #prepareSchedule(id: string, options: ScheduleOptions<Input>): Addition<AddResult> {
+    const given = checkOptions(options, [...RETRY_OPTIONS, 'cron', 'timezone', 'every', 'data', 'missed'])
+    const { cron, timezone, every, data = null, missed } = given
+    if ((cron === undefined) === (every === undefined))
+      throw invalidArgument('options', 'must have either cron or every')
+    if (every !== undefined && timezone !== undefined) throw invalidArgument('options.timezone', 'applies only to cron')
+    if (Number(cron) > 0)
+      throw mustBe('options.cron', "a pattern such as '0 3 * * *'", cron, '; use every for an interval')
+    const settings = [
+      checkText('id', id, ID_BYTES_MAX),
+      every === undefined ? checkName('options.cron', cron) : String(checkMs('options.every', every, 1, TIME_MS_MAX)),
+      checkName('options.timezone', timezone),
+      checkChoice('options.missed', missed, ['run', 'skip']) ?? 'run',
+      ...encodeRetries(given)
+    ]
+    const encoded = this.#encoding.encode('options.data', data)
+    return withStatus(id, {
+      key: `${this.#prefix}schedules`,
+      commands: andThen(encoded, (text): Command[] => [['QUEUE.SCHEDULE', this.#prefix, ...settings, text]]),
+      toError: (command, message) =>
+        message.startsWith(INVALID_SCHEDULE)
+          ? invalidArgument(
+              `the schedule ${JSON.stringify(id)}`,
+              `is invalid: ${message.slice(INVALID_SCHEDULE.length)}`
+            )
+          : commandError(command, message)
+    })
   }
 }
+
+/** @param known the status if the reply is lost */
+function withStatus(id: string, write: Write, known?: AddResult['status']): Addition<AddResult> {
+  const result = { id, status: undefined as AddResult['status'] }
+  return { write: { ...write, onCommitted: (reply) => (result.status = decodeStatus(reply) ?? known) }, result }
+}
+
+const encodeRetries = ({ attempts = 5, backoff = 1000 }: RetryOptions): string[] =>
+  [checkInteger('options.attempts', attempts, 1), checkMs('options.backoff', backoff, 0, TIME_MS_MAX)].map(String)
+
+/** The commands take an empty text for none. */
+const checkName = (name: string, given: unknown): string =>
+  given === undefined ? '' : checkText(name, given, ID_BYTES_MAX)
 
 function checkText(name: string, given: unknown, sizeBytesMax: number): string {
   if (typeof given !== 'string') throw mustBe(name, 'a string', given)
@@ -190,25 +308,8 @@ function buildPrefix(name: string): string {
 
 let lastIdUs = 0
 
-/** Creates a unique id that sorts after this process's earlier ones. Ids order the jobs that are due in the same ms. */
-function createJobId(): string {
+/** Creates a uid that sorts after this process's earlier ones. Uids order the jobs that are due in the same ms. */
+function createUid(): string {
   lastIdUs = Math.max(lastIdUs + 1, wallMs() * 1000)
   return lastIdUs.toString(36).padStart(11, '0') + randomId()
-}
-
-function decodeCounts(reply: RawReply): JobCounts {
-  const [waiting = 0, delayed = 0, active = 0, failed = 0] = asArray(reply).map(Number)
-  return { waiting, delayed, active, failed }
-}
-
-function decodeFailedJob(reply: RawReply): FailedJob {
-  const [id = '', data = '', attempts, addedAt, failedAt, error = ''] = asArray(reply).map((each) =>
-    typeof each === 'number' ? String(each) : lossyTextOf(asBytes(each))
-  )
-  const job = { id, data, error, attempts: Number(attempts), addedAt: Number(addedAt), failedAt: Number(failedAt) }
-  try {
-    return { ...job, data: JSON.parse(data) }
-  } catch {
-    return job
-  }
 }

@@ -1,60 +1,131 @@
 import type { CallOptions } from '../types.js'
 
-/** When a job runs, and how it is retried. */
-export interface JobOptions extends CallOptions {
-  /** How long the job waits before its first attempt, in ms. Default: 0. */
-  readonly delay?: number | undefined
-  /** How often the handler may throw until the job has failed. Expired leases do not count. Default: 5. */
+/** How a job is retried. */
+export interface RetryOptions extends CallOptions {
+  /**
+   * How many runs may fail until the job has failed: by an error of the handler, its timeout, or a worker that crashes
+   * or blocks. Shutdowns and faults of the store do not count. Default: 5.
+   */
   readonly attempts?: number | undefined
   /** The delay before the second attempt, in ms. It doubles for each further one, up to an hour. Default: 1,000. */
   readonly backoff?: number | undefined
 }
 
+/** When a job runs, and how it is retried. */
+export interface JobOptions extends RetryOptions {
+  /** How long the job waits before its first attempt, in ms. Default: 0. */
+  readonly delay?: number | undefined
+  /**
+   * A key of up to 256 bytes. The jobs of a group run one at a time across all workers, in the order in which they
+   * were added. A job's delay and retries hold up the later ones; a job that has failed does not.
+   */
+  readonly group?: string | undefined
+}
+
 /** The options of `queue.add`. */
 export interface AddOptions extends JobOptions {
   /**
-   * The job's id, of up to 256 bytes. Nothing is added while the queue has a job with this id, even a failed one.
-   * Default: a unique id.
+   * The job's id, of up to 256 bytes. If a job with this id has started, the new one runs after it. If one has not
+   * started yet, `ifWaiting` decides. Default: a unique id.
    */
   readonly id?: string | undefined
+  /**
+   * What happens if a job with this `id` has not started yet. `keep`, the default: it stays, and none is added.
+   * `replace`: the new job takes its place and due time. `debounce`: likewise, but the `delay` begins again.
+   */
+  readonly ifWaiting?: 'keep' | 'replace' | 'debounce' | undefined
+}
+
+/** What `queue.add` or `queue.schedule` did. */
+export interface AddResult {
+  readonly id: string
+  /**
+   * Undefined in a transaction that has not committed yet, and if the call had to be sent again and the cluster has not
+   * kept its result.
+   */
+  readonly status: 'added' | 'kept' | 'replaced' | undefined
+}
+
+/** The options of `queue.schedule`. Give either `cron` or `every`. */
+export interface ScheduleOptions<Input = unknown> extends RetryOptions {
+  /** A cron pattern, such as `30 2 * * MON-FRI`. With six fields, the first has the seconds. */
+  readonly cron?: string | undefined
+  /** The IANA time zone of `cron`, such as `Europe/Berlin`. Default: UTC. */
+  readonly timezone?: string | undefined
+  /** An interval in ms. The occurrences are its multiples in Unix time, so 3,600,000 means each full hour. */
+  readonly every?: number | undefined
+  /** The data of each job. Default: null. */
+  readonly data?: Input
+  /**
+   * What becomes of occurrences that pass before the previous one's job has ended, as in an outage. `run`, the default:
+   * each runs, in order. `skip`: none does.
+   */
+  readonly missed?: 'run' | 'skip' | undefined
+}
+
+/** A schedule, as `queue.schedules` lists it. The fields are those of `ScheduleOptions`. */
+export interface Schedule {
+  readonly id: string
+  readonly cron: string | undefined
+  readonly timezone: string | undefined
+  readonly every: number | undefined
+  readonly data: unknown
+  readonly missed: 'run' | 'skip'
+  readonly attempts: number
+  readonly backoff: number
+  /** The oldest occurrence whose job has not ended, as Unix time in ms. Undefined if there is none. */
+  readonly nextAt: number | undefined
+}
+
+/** What identifies a job. */
+export interface JobIdentity {
+  /** The option `id`, or else `uid`. */
+  readonly id: string
+  /** Differs from that of every other job, and stays through retries. Use it as an idempotency key. */
+  readonly uid: string
+  readonly group: string | undefined
+  /** Unix time in ms. */
+  readonly addedAt: number
+  /** For the job of a schedule: its occurrence, as Unix time in ms. */
+  readonly scheduledAt: number | undefined
 }
 
 /** A job, as its handler gets it. */
-export interface Job<Data = unknown> {
-  readonly id: string
+export interface Job<Data = unknown> extends JobIdentity {
   readonly data: Data
   /** 1, plus the number of attempts that have failed. */
   readonly attempt: number
-  /** Unix time in ms. */
-  readonly addedAt: number
-  /** Aborts if the lease is lost, or `db.close()` has stopped waiting. The handler's writes are then discarded. */
+  /**
+   * Aborts at the handler's `timeout`, at the end of a shutdown's `grace`, if the job is removed, and before its lease
+   * can expire. The handler's writes through `tx` are then discarded.
+   */
   readonly signal: AbortSignal
 }
 
-/** A job in the dead-letter list. */
-export interface FailedJob {
-  readonly id: string
+/** The states of a job. A completed job is deleted. */
+export type JobState = keyof JobCounts
+
+/** A job, as `queue.jobs` lists it. */
+export interface ListedJob extends JobIdentity {
   /** The job's JSON value, or its text if it is not JSON. The schema is not applied: it may be why the job failed. */
   readonly data: unknown
-  /** The first 1,000 characters of the last error's message. */
-  readonly error: string
   /** The number of attempts that have failed. */
   readonly attempts: number
-  /** Unix time in ms. */
-  readonly addedAt: number
-  /** Unix time in ms. */
-  readonly failedAt: number
+  /** The first 1,000 characters of the last error's message. */
+  readonly error: string | undefined
+  /** Unix time in ms at which the job is due. For an active job, its lease expires then; a failed one failed then. */
+  readonly at: number
 }
 
-/** The numbers of a queue's jobs at one moment. Completed jobs are deleted. */
+/** The numbers of a queue's jobs at one moment. */
 export interface JobCounts {
-  /** Jobs that are due. */
+  /** Jobs that are due, including those behind another job of their group or id. */
   readonly waiting: number
-  /** Jobs that wait for their delay or backoff. */
+  /** Jobs that wait for their delay or backoff, and the next job of each schedule. */
   readonly delayed: number
   /** Jobs that a worker has claimed. Those of a dead worker count until another one reclaims them. */
   readonly active: number
-  /** Jobs in the dead-letter list. */
+  /** Jobs that have used all their attempts. They stay until they are retried or removed. */
   readonly failed: number
 }
 
@@ -67,9 +138,16 @@ export interface WorkOptions {
    * handler runs, unless that blocks the event loop. Default: 30,000.
    */
   readonly lease?: number | undefined
+  /** How long a handler may run, in ms, up to a day. Then `job.signal` aborts, and the attempt fails. Default: no limit. */
+  readonly timeout?: number | undefined
   /**
-   * Gets the error of each attempt, with its job, and the worker's own errors, such as `forbidden`. The worker
-   * continues after both. Default: `console.error`.
+   * How long closing waits for running handlers, in ms, up to a day. Then their signals abort, and their jobs go to
+   * other workers without using an attempt. Default: 5,000, which fits into the 10 s of `docker stop`.
+   */
+  readonly grace?: number | undefined
+  /**
+   * Gets the error of each run, with its job, and the worker's own errors, such as `forbidden`. The worker continues
+   * after both. Default: `console.error`.
    */
   readonly onError?: ((error: unknown, job: Pick<Job, 'id' | 'attempt'> | undefined) => unknown) | undefined
   /** Closes the worker. */

@@ -1,38 +1,34 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { exponentialDelays } from '../../../base/backoff.js'
 import { checkFunction, checkInteger, checkMs, checkOptions, checkSignal, describe } from '../arguments.js'
-import { TIMEOUT_MS_DEFAULT } from '../backend.js'
-import type { Command, RawReply } from '../backend.js'
-import { lossyTextOf, quoteKey } from '../bytes.js'
+import type { RawReply, RequestOptions } from '../backend.js'
 import type { Bytes } from '../bytes.js'
 import { followChanges } from '../changes.js'
-import { asArray, asBytes, commandError, runCommands } from '../commands.js'
-import { closedError, GoKeyDbError, isTemporary, unchangedError } from '../errors.js'
+import { asArray, commandError, runCommands } from '../commands.js'
+import { closedError, GoKeyDbError, isStoreFault } from '../errors.js'
 import { randomId } from '../lock-queue.js'
 import { after, afterTick, backoffMs, linkSignals, nowMs, onAbort, sleep } from '../time.js'
 import type { Attempt } from '../transactions/attempt.js'
 import { runTransaction } from '../transactions/run-transaction.js'
 import type { View } from '../view.js'
+import { ClaimTimer } from './claim-timer.js'
+import { JobRun } from './job-run.js'
+import { LeaseKeeper } from './lease-keeper.js'
 import type { Job, WorkOptions } from './types.js'
 
 const CONCURRENCY_MAX = 1000
-const LEASE_MS = { min: 100, default: 30_000, max: 86_400_000 } as const
-/** A shorter timeout would take a busy node for a frozen one. */
-const RENEW_TIMEOUT_MS_MIN = 2000
+const DAY_MS = 86_400_000
+const LEASE_MS = { min: 100, default: 30_000 } as const
+const GRACE_MS_DEFAULT = 5000
+/** How long a closing worker tries to release its jobs after the grace, in ms. */
+const RELEASE_MS = 3000
+/** The range of the delay after a run has met a fault of the store, in ms. It is also at most a lease. */
+const FAULT_DELAY_MS = { min: 1000, max: 30_000 } as const
 const MESSAGE_LENGTH_MAX = 1000
+/** How many errors of a chain of causes are examined. */
+const CAUSE_COUNT_MAX = 8
 /** The delay in ms after an error that needs an operator, such as `forbidden`. */
 const permanentErrorDelay = exponentialDelays(1000, 30_000)
-
-/** A job that this worker has claimed. */
-interface Claim {
-  readonly job: Job<Bytes>
-  /** The job's id as it is stored, and the lease token. */
-  readonly lease: readonly [id: Bytes, token: string]
-  readonly controller: AbortController
-  /** When the last confirmed claim or renewal was sent, by `nowMs`. */
-  renewedAtMs: number
-  isHandlerRunning: boolean
-}
 
 /** Runs the jobs of a queue until it is closed, also through outages. `queue.work` starts one. */
 export class QueueWorker implements AsyncDisposable {
@@ -41,12 +37,19 @@ export class QueueWorker implements AsyncDisposable {
   readonly #handler: (job: Job<Bytes>, tx: unknown) => Promise<unknown>
   readonly #concurrency: number
   readonly #leaseMs: number
+  readonly #timeoutMs: number
+  readonly #graceMs: number
   readonly #onError: WorkOptions['onError']
-  readonly #claims = new Set<Claim>()
+  readonly #leases: LeaseKeeper
+  readonly #timer = new ClaimTimer()
+  /** The stages of closing: no more claims; the grace has ended; no more requests. */
   readonly #stopping: AbortController
+  readonly #releasing = new AbortController()
+  readonly #ended = new AbortController()
   readonly #closed: Promise<void>
-  /** When a claim may next find a job, by `nowMs`. */
-  #claimAtMs = 0
+  #runCount = 0
+  /** Since when runs have met faults of the store, with none completed, by `nowMs`. */
+  #faultySinceMs: number | undefined
   /** Ends the current `#wait`. */
   #wake = (): void => {}
 
@@ -57,22 +60,25 @@ export class QueueWorker implements AsyncDisposable {
     handler: (job: Job<Bytes>, tx: unknown) => Promise<unknown>,
     options: WorkOptions | undefined
   ) {
-    const given = checkOptions(options, ['concurrency', 'lease', 'onError', 'signal'])
+    const given = checkOptions(options, ['concurrency', 'lease', 'timeout', 'grace', 'onError', 'signal'])
     if (given.onError !== undefined) checkFunction('options.onError', given.onError)
     this.#view = view
     this.#prefix = prefix
     this.#handler = handler
     this.#concurrency = checkInteger('options.concurrency', given.concurrency ?? 1, 1, CONCURRENCY_MAX)
-    this.#leaseMs = checkMs('options.lease', given.lease ?? LEASE_MS.default, LEASE_MS.min, LEASE_MS.max)
+    this.#leaseMs = checkMs('options.lease', given.lease ?? LEASE_MS.default, LEASE_MS.min, DAY_MS)
+    this.#timeoutMs = given.timeout === undefined ? Infinity : checkMs('options.timeout', given.timeout, 1, DAY_MS)
+    this.#graceMs = checkMs('options.grace', given.grace ?? GRACE_MS_DEFAULT, 0, DAY_MS)
     this.#onError = given.onError
+    this.#leases = new LeaseKeeper(this.#leaseMs, (args, timeoutMs) => this.#renew(args, timeoutMs))
     if (view.handle.closing.aborted) throw closedError()
     this.#stopping = linkSignals(checkSignal(given.signal), view.handle.closing)
     this.#closed = view.handle.hold(() => this.#run())
   }
 
   /**
-   * Stops claiming jobs, and waits until the handlers of all claimed jobs have ended. It never rejects. A handler may
-   * call it, but must not await it.
+   * Stops claiming jobs, and waits for the running handlers. After the option `grace` it aborts them, and releases their
+   * jobs, which takes at most 3 s more. It never rejects. A handler may call it, but must not await it.
    */
   close(): Promise<void> {
     this.#stopping.abort()
@@ -86,17 +92,25 @@ export class QueueWorker implements AsyncDisposable {
 
   async #run(): Promise<void> {
     const { workers, backend } = this.#view.handle
-    const drained = new AbortController()
     workers.add(this)
-    onAbort(this.#stopping.signal, () => this.#wake())
+    onAbort(this.#stopping.signal, () => void this.#stop())
     backend.onClockAdvance?.(() => this.#requestClaim(), this.#stopping.signal)
-    const renewing = this.#renewUntil(drained.signal)
+    const renewing = this.#leases.run(this.#ended.signal)
     void this.#repeat(() => this.#watch())
     await this.#repeat(() => this.#claimOrWait())
-    while (this.#claims.size > 0) await this.#wait(Infinity)
-    drained.abort()
+    while (this.#runCount > 0) await this.#wait(Infinity)
+    this.#ended.abort()
     await renewing
     workers.delete(this)
+  }
+
+  async #stop(): Promise<void> {
+    this.#wake()
+    await sleep(this.#graceMs, this.#ended.signal)
+    this.#leases.abortAll('shutdown')
+    this.#releasing.abort()
+    await sleep(RELEASE_MS, this.#ended.signal)
+    this.#ended.abort()
   }
 
   /** Repeats `step` until the worker stops, with a backoff after errors. */
@@ -108,8 +122,8 @@ export class QueueWorker implements AsyncDisposable {
         failureCount = 0
       } catch (error) {
         this.#report(error)
-        if (hasCode(error, 'crashed') || hasCode(error, 'closed')) this.#stopping.abort()
-        await sleep((isTemporary(error) ? backoffMs : permanentErrorDelay)(++failureCount), signal)
+        if (isFinal(error)) this.#stopping.abort()
+        await sleep((isStoreFault(error) ? backoffMs : permanentErrorDelay)(++failureCount), signal)
         this.#requestClaim()
       }
     }
@@ -117,17 +131,20 @@ export class QueueWorker implements AsyncDisposable {
 
   async #watch(): Promise<void> {
     const { handle, database } = this.#view
-    const request = { database, keys: [`${this.#prefix}waiting`], prefixes: [], withPrevious: false, latestOnly: true }
+    const request = { database, keys: [`${this.#prefix}next`], prefixes: [], withPrevious: false, latestOnly: true }
     let isFirst = true
-    for await (const { kind } of followChanges(handle.backend, request, this.#stopping.signal)) {
+    for await (const event of followChanges(handle.backend, request, this.#stopping.signal)) {
+      const change = event.kind === 'changes' ? event.changes.at(-1) : undefined
+      if (change !== undefined) this.#timer.onChange(change.value)
       // The first event stands for the jobs that were added before the watch began.
-      if (isFirst || (kind !== 'mark' && kind !== 'interrupted')) this.#requestClaim()
-      isFirst = false
+      if (isFirst || event.kind === 'reset') this.#timer.request()
+      isFirst = event.kind === 'interrupted'
+      this.#wake()
     }
   }
 
   #requestClaim(): void {
-    this.#claimAtMs = 0
+    this.#timer.request()
     this.#wake()
   }
 
@@ -140,101 +157,111 @@ export class QueueWorker implements AsyncDisposable {
   }
 
   async #claimOrWait(): Promise<void> {
-    const [freeCount, sentMs] = [this.#concurrency - this.#claims.size, nowMs()]
+    const [freeCount, sentMs] = [this.#concurrency - this.#runCount, nowMs()]
     if (freeCount === 0) return this.#wait(Infinity)
-    if (sentMs < this.#claimAtMs) return this.#wait(this.#claimAtMs - sentMs)
-    this.#claimAtMs = Infinity
+    if (sentMs < this.#timer.claimAtMs) return this.#wait(this.#timer.claimAtMs - sentMs)
     const token = randomId()
-    const reply = await this.#send('QUEUE.CLAIM', [token, String(this.#leaseMs), String(freeCount)])
-    // The jobs of a lost reply return when their leases expire.
-    if (reply === undefined) return this.#requestClaim()
-    const [waitMs, jobs] = asArray(reply)
-    if (waitMs !== -1) this.#claimAtMs = Math.min(this.#claimAtMs, nowMs() + Number(waitMs))
-    for (const [id, data, failures, addedAt] of asArray(jobs).map(asArray)) {
-      const controller = new AbortController()
-      const job = {
-        id: lossyTextOf(asBytes(id)),
-        data: asBytes(data),
-        attempt: Number(failures) + 1,
-        addedAt: Number(addedAt),
-        signal: controller.signal
-      }
-      void this.#process({ job, lease: [asBytes(id), token], controller, renewedAtMs: sentMs, isHandlerRunning: false })
-    }
+    const jobs = await this.#claim(token, freeCount)
+    // Jobs that no handler gets must not wait for their leases, nor lose an attempt.
+    if (jobs === undefined) return this.#endRuns('QUEUE.RELEASE', [token, '0'])
+    const runs = jobs.map((fields) => new JobRun(asArray(fields), token, sentMs))
+    if (!this.#stopping.signal.aborted && nowMs() < this.#leases.deadlineOf(sentMs))
+      for (const run of runs) void this.#process(run)
+    else if (runs.length > 0) await this.#endRuns('QUEUE.RELEASE', [token, '0', ...runs.map(({ uid }) => uid)])
   }
 
-  async #process(claim: Claim): Promise<void> {
-    const { closing } = this.#view.handle
-    this.#claims.add(claim)
+  /** @returns undefined if jobs may have been claimed, but the reply is lost */
+  async #claim(token: string, count: number): Promise<readonly RawReply[] | undefined> {
+    this.#timer.onClaimSent()
+    const args = [token, String(this.#leaseMs), String(count)]
+    const reply = await this.#send('QUEUE.CLAIM', args, { signal: this.#releasing.signal }).catch((error: unknown) => {
+      if (!(error instanceof GoKeyDbError) || error.outcome === 'unchanged' || isFinal(error)) throw error
+      this.#report(error)
+    })
+    if (reply === undefined) return void this.#timer.request()
+    const [waitMs, jobs, timeMs] = asArray(reply)
+    this.#timer.onClaimed(Number(waitMs), asArray(jobs).length, Number(timeMs))
+    return asArray(jobs)
+  }
+
+  async #process(run: JobRun): Promise<void> {
+    const { handle } = this.#view
+    const [{ faultCount }, { signal }] = [handle, this.#releasing]
+    this.#runCount++
+    this.#leases.add(run)
     try {
-      await runTransaction(this.#view, (tx, attempt) => this.#runHandler(claim, tx, attempt), { signal: closing })
+      await runTransaction(this.#view, (tx, attempt) => this.#runHandler(run, tx, attempt), { signal })
+      this.#faultySinceMs = undefined
+      this.#leases.delete(run)
     } catch (error) {
-      if (closing.aborted) claim.controller.abort(closing.reason)
-      this.#report(claim.job.signal.reason ?? error, claim.job)
-      await this.#release(claim, error).catch((failure: unknown) => this.#report(failure))
-      this.#requestClaim()
+      this.#leases.delete(run)
+      // The type of an error does not tell whose store it is from: the handler may use another cluster.
+      await this.#endUnfinished(run, error, handle.faultCount > faultCount && isCausedByStoreFault(error))
     }
-    this.#claims.delete(claim)
+    this.#runCount--
     this.#wake()
   }
 
-  async #runHandler(claim: Claim, tx: unknown, attempt: Attempt): Promise<void> {
-    const { job, lease } = claim
-    job.signal.throwIfAborted()
-    // The acknowledgement comes first, so that the handler can add a job with the same id.
+  #runHandler(run: JobRun, tx: unknown, attempt: Attempt): Promise<void> {
+    // The acknowledgement comes first, so that the handler's writes see the job as completed.
     attempt.write({
       key: `${this.#prefix}active`,
-      commands: [['QUEUE.ACK', this.#prefix, ...lease]],
+      commands: [['QUEUE.ACK', this.#prefix, run.uid, run.token]],
       toError: (command, message) =>
-        message.startsWith('LEASELOST') ? abortLost(claim) : commandError(command, message)
+        message.startsWith('LEASELOST')
+          ? run.abort(this.#leases.causeOf(run, 'rejected'))
+          : commandError(command, message)
     })
-    claim.isHandlerRunning = true
-    await this.#handler(job, tx).finally(() => (claim.isHandlerRunning = false))
-    // An aborted handler may have returned without doing its work.
-    job.signal.throwIfAborted()
+    return run.call(() => this.#handler(run.job, tx), this.#timeoutMs)
   }
 
-  /** Records a failed attempt. If the job is not at fault, lets its lease expire instead, which uses up no attempt. */
-  async #release({ job, lease }: Claim, error: unknown): Promise<void> {
-    if (job.signal.aborted || isTemporary(error)) {
-      // The claim of no jobs moves this one to `waiting`, which wakes the other workers.
-      const commands: Command[] = [
-        ['QUEUE.RENEW', this.#prefix, '0', ...lease],
-        ['QUEUE.CLAIM', this.#prefix, '', String(this.#leaseMs), '0']
-      ]
-      await runCommands(this.#view, { commands, isReadOnly: false }, {})
-    } else await this.#send('QUEUE.FAIL', [...lease, formatFailure(error)])
+  /** Ends a run whose commit has failed, or is of unknown outcome. The token makes that harmless if it succeeded. */
+  async #endUnfinished(run: JobRun, thrown: unknown, isStoreAtFault: boolean): Promise<void> {
+    const { uid, token, job } = run
+    const { error, usesAttempt } = run.aborted ?? { error: thrown, usesAttempt: !isStoreAtFault }
+    this.#report(error, job)
+    await run.end()
+    if (usesAttempt) return this.#endRuns('QUEUE.FAIL', [uid, token, formatFailure(error)])
+    // The job and its share of the concurrency both wait, so that a full disk does not run handlers in a loop.
+    const delayMs = run.aborted === undefined ? this.#faultDelayMs() : 0
+    await this.#endRuns('QUEUE.RELEASE', [token, String(delayMs), uid])
+    await sleep(delayMs, this.#stopping.signal)
   }
 
-  async #renewUntil(signal: AbortSignal): Promise<void> {
-    const intervalMs = Math.ceil(this.#leaseMs / 3)
-    const timeoutMs = Math.min(TIMEOUT_MS_DEFAULT, Math.max(RENEW_TIMEOUT_MS_MIN, intervalMs))
-    while (!signal.aborted) await Promise.all([this.#renew(timeoutMs), sleep(intervalMs, signal)])
+  /** As long as the faults have lasted, so it doubles. */
+  #faultDelayMs(): number {
+    const lastedMs = Math.ceil(nowMs() - (this.#faultySinceMs ??= nowMs()))
+    return Math.min(this.#leaseMs, FAULT_DELAY_MS.max, Math.max(FAULT_DELAY_MS.min, lastedMs))
   }
 
-  async #renew(timeoutMs: number): Promise<void> {
-    const claims = [...this.#claims].filter(({ job }) => !job.signal.aborted)
-    if (claims.length === 0) return
-    const sentMs = nowMs()
-    const args = [String(this.#leaseMs), ...claims.flatMap(({ lease }) => lease)]
-    let replies: readonly RawReply[] = []
-    try {
-      replies = asArray((await this.#send('QUEUE.RENEW', args, timeoutMs)) ?? [])
-    } catch (error) {
-      this.#report(error)
+  /** Sends a command that ends runs, and retries it for as long as the store has a fault. */
+  async #endRuns(name: 'QUEUE.FAIL' | 'QUEUE.RELEASE', args: readonly Bytes[]): Promise<void> {
+    const { signal } = this.#ended
+    for (let failureCount = 1; !signal.aborted; failureCount++) {
+      try {
+        return void (await this.#send(name, args, { signal }))
+      } catch (error) {
+        this.#report(error)
+        if (!isStoreFault(error) || isFinal(error)) return
+        await sleep(backoffMs(failureCount), signal)
+      }
     }
-    for (const [at, claim] of claims.entries()) {
-      if (replies[at] === 1) claim.renewedAtMs = sentMs
-      // After the handler has returned, the job may be missing because its own commit has completed it.
-      else if (claim.isHandlerRunning && (replies[at] === 0 || nowMs() >= claim.renewedAtMs + this.#leaseMs))
-        abortLost(claim)
+  }
+
+  async #renew(args: readonly Bytes[], timeoutMs: number): Promise<readonly RawReply[]> {
+    const { signal } = this.#ended
+    try {
+      return asArray((await this.#send('QUEUE.RENEW', args, { timeoutMs, signal })) ?? [])
+    } catch (error) {
+      if (!signal.aborted) this.#report(error)
+      return []
     }
   }
 
   /** @returns undefined if the command has taken effect, but its reply was lost */
-  async #send(name: string, args: readonly Bytes[], timeoutMs?: number): Promise<RawReply | undefined> {
+  async #send(name: string, args: readonly Bytes[], options: RequestOptions): Promise<RawReply | undefined> {
     const commands = [[name, this.#prefix, ...args] as const]
-    return (await runCommands(this.#view, { commands, isReadOnly: false }, { timeoutMs }))?.[0]
+    return (await runCommands(this.#view, { commands, isReadOnly: false }, options))?.[0]
   }
 
   #report(error: unknown, job?: Job): void {
@@ -250,17 +277,15 @@ export class QueueWorker implements AsyncDisposable {
   }
 }
 
-const hasCode = (error: unknown, code: GoKeyDbError['code']): boolean =>
-  error instanceof GoKeyDbError && error.code === code
+/** Whether no later request can succeed. */
+const isFinal = (error: unknown): boolean => error instanceof GoKeyDbError && ['crashed', 'closed'].includes(error.code)
 
-/** Aborts a job whose lease is lost. @returns the reason */
-function abortLost({ job, controller }: Claim): GoKeyDbError {
-  const error = unchangedError(
-    'lease_lost',
-    `the job ${quoteKey(job.id)} was removed, or its lease has expired; the handler's writes are discarded`
-  )
-  controller.abort(error)
-  return error
+function isCausedByStoreFault(error: unknown): boolean {
+  for (let left = CAUSE_COUNT_MAX; left > 0 && typeof error === 'object' && error !== null; left--) {
+    if (isStoreFault(error)) return true
+    error = (error as Error).cause
+  }
+  return false
 }
 
 /** The stored message of whatever a handler has thrown. */

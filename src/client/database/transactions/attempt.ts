@@ -21,6 +21,8 @@ export interface Write {
   readonly commands: MaybePromise<readonly Command[]>
   /** Converts an error reply. Default: `commandError`. */
   readonly toError?: typeof commandError
+  /** Gets the reply of the last command, or undefined if it was lost. */
+  readonly onCommitted?: (reply: RawReply | undefined) => void
   /** For a write of a string: computes the value that the key has afterwards, or undefined if it is absent. */
   readonly apply?: (readBefore: () => Promise<Bytes | undefined>) => MaybePromise<Bytes | undefined>
 }
@@ -179,7 +181,15 @@ export class Attempt {
     const checks = [...fences, ...this.#checks.values()]
     const response = await handle.run({ database, checks, commands, isReadOnly: !this.hasWrites }, this.#options)
     rejectLostFence(fences, response)
-    if (response.kind !== 'rolled-back') return response.kind === 'committed'
+    if (response.kind === 'conflict') return false
+    if (response.kind === 'committed') {
+      let end = 0
+      for (const [at, { onCommitted }] of this.#writes.entries()) {
+        end += encoded[at]!.length
+        onCommitted?.(response.replies?.[end - 1])
+      }
+      return true
+    }
     const { toError = commandError } = encoded.flatMap((each, at) => each.map(() => this.#writes[at]!))[
       response.command
     ]!

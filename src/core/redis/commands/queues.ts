@@ -1,149 +1,182 @@
 /** The commands behind the library's job queues. Redis has none of them. Durations are in ms. */
-import { exponentialDelays } from '../../../base/index.js'
-import { TIME_MS_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
-import { CommandError, NOT_AN_INTEGER, SYNTAX, wrongArity } from '../errors.js'
-import { OK } from '../reply.js'
+import { CommandError, NOT_AN_INTEGER, SYNTAX } from '../errors.js'
 import type { Reply } from '../reply.js'
-import { JobQueue, queueKeysOf, STATE_TEXT_BYTES_MAX } from '../types/job-queue.js'
-import type { JobState } from '../types/job-queue.js'
-import { atLeast, parseDouble, parsePairs } from './arguments.js'
+import { JobQueue, listOf, queueKeysOf } from '../types/job-queue.js'
+import { encodeSchedule, nextOccurrence, parseSchedule } from '../types/job-schedule.js'
+import type { JobSchedule } from '../types/job-schedule.js'
+import type { JobState } from '../types/job-state.js'
+import type { SortedSet } from '../types/sorted-set.js'
+import { atLeast, parseDouble, parsePairs, word } from './arguments.js'
 import { readCommand, writeCommand } from './command.js'
-import type { Args, Command, Context } from './command.js'
+import type { Args, Command } from './command.js'
+import { acknowledge, claim, fail, PAGE_BYTES, PAGE_JOB_COUNT_MAX, parseMs, release, renew } from './queue-leases.js'
 
-/** The most jobs in a reply. Their tokens must fit into the 64 KiB by which a step may grow a full disk. */
-const PAGE_JOB_COUNT_MAX = 256
-/** A reply has at most this many bytes of jobs, or one job. */
-const PAGE_BYTES = 256 * 1024
-const TOKEN_BYTES_MAX = 64
-/** A job fails when its lease has expired this often: it probably crashes its workers. */
-const EXPIRY_COUNT_MAX = 20
-/** After this many expiries, each further one delays the job at random. */
-const UNDELAYED_EXPIRY_COUNT = 2
-/** The backoff stops doubling at an hour. */
-const BACKOFF_MS_MAX = 3_600_000
+/** The limit of an id, a group, a cron pattern and a time zone. */
+const NAME_BYTES_MAX = 256
 
-const parseMs = (arg: ByteString | undefined): number => Math.min(TIME_MS_MAX, atLeast(0, arg, NOT_AN_INTEGER))
-const parseCount = (arg: ByteString | undefined, max: number): number => Math.min(max, atLeast(1, arg, NOT_AN_INTEGER))
+const parseCount = (arg: ByteString | undefined, max = Number.MAX_SAFE_INTEGER): number =>
+  Math.min(max, atLeast(1, arg, NOT_AN_INTEGER))
 
-function add(queue: JobQueue, [delay, attempts, backoff, ...pairs]: Args): Reply {
-  const { timeMs } = queue
-  const dueMs = timeMs + parseMs(delay)
-  const state = { addedAt: timeMs, attempts: parseCount(attempts, Number.MAX_SAFE_INTEGER), backoff: parseMs(backoff) }
-  const added = [...parsePairs(pairs, 'queue.add')].filter(([id]) => !queue.has(id))
-  if (added.length > 0) queue.jobs.setAll(new Map(added))
-  const states = added.map(([id]) => [id, state] as const)
-  queue.put(queue.waiting, dueMs, states)
-  return added.length
+function parseName(arg: ByteString = ''): ByteString {
+  if (arg.length > NAME_BYTES_MAX) throw new CommandError(`LIMIT a name may have at most ${NAME_BYTES_MAX} bytes`)
+  return arg
 }
 
-/** Moves jobs whose lease has expired to the front of the queue, or to `failed`. */
-function reclaimExpired(queue: JobQueue, leaseMs: number, { host }: Context): void {
-  const { active, timeMs } = queue
-  for (let left = Math.min(PAGE_JOB_COUNT_MAX, active.rankOfScore(timeMs, true)); left > 0; left--) {
-    const id = active.memberAt(0)
-    const old = queue.readState(id)
-    const state = { ...old, token: undefined, expiries: (old.expiries ?? 0) + 1 }
-    active.deleteAt(0, 1)
-    if (state.expiries >= EXPIRY_COUNT_MAX)
-      queue.put(queue.failed, timeMs, [[id, { ...state, error: `the job's lease expired ${state.expiries} times` }]])
-    else if (state.expiries <= UNDELAYED_EXPIRY_COUNT)
-      queue.put(queue.waiting, Math.min(timeMs, state.addedAt), [[id, state]])
-    // The random delay separates a job that crashes its worker from the jobs that were claimed with it.
-    else queue.put(queue.waiting, timeMs + host.random.between(0, Math.min(leaseMs, BACKOFF_MS_MAX)), [[id, state]])
-  }
+function parseChoice<const Choice extends string>(arg: ByteString | undefined, choices: readonly Choice[]): Choice {
+  const choice = choices.find((each) => each === word(arg))
+  if (choice === undefined) throw new CommandError(SYNTAX)
+  return choice
 }
 
-function claim(queue: JobQueue, [token = '', lease, count]: Args, context: Context): Reply {
-  const { waiting, active, timeMs } = queue
-  const [leaseMs, countMax] = [parseMs(lease), Math.min(PAGE_JOB_COUNT_MAX, atLeast(0, count, NOT_AN_INTEGER))]
-  if (token.length > TOKEN_BYTES_MAX) throw new CommandError(`LIMIT a token may have at most ${TOKEN_BYTES_MAX} bytes`)
-  reclaimExpired(queue, leaseMs, context)
-  const claimed: Array<[ByteString, JobState]> = []
-  const page: Reply[] = []
-  let left = Math.min(countMax, waiting.rankOfScore(timeMs, true))
-  for (let bytes = 0; left > 0; left--) {
-    const id = waiting.memberAt(claimed.length)
-    const data = queue.jobs.get(id)
-    bytes += id.length + (data?.length ?? 0)
-    if (bytes > PAGE_BYTES && page.length > 0) break
-    if (data === undefined) queue.delete(id)
-    else {
-      const state = queue.readState(id)
-      claimed.push([id, { ...state, token }])
-      page.push([id, data, state.failures ?? 0, state.addedAt])
-    }
-  }
-  if (claimed.length > 0) waiting.deleteAt(0, claimed.length)
-  queue.put(active, timeMs + leaseMs, claimed)
-  const nextMs = Math.min(...[waiting, active].map((set) => (set.size === 0 ? Infinity : set.scoreAt(0))))
-  return [nextMs > TIME_MS_MAX ? -1 : Math.max(0, Math.ceil(nextMs - timeMs)), page]
+/** Parses the arguments of `QUEUE.ADD`. Leaves out the jobs whose uid exists. */
+function parseJobs(
+  queue: JobQueue,
+  [delay, attempts, backoff, ...pairs]: Args
+): { jobs: Map<ByteString, ByteString>; state: JobState; dueMs: number } {
+  const state = { addedAt: queue.timeMs, attempts: parseCount(attempts), backoff: parseMs(backoff) }
+  const jobs = new Map([...parsePairs(pairs, 'queue.add')].filter(([uid]) => queue.setOf(uid) === undefined))
+  return { jobs, state, dueMs: queue.timeMs + parseMs(delay) }
 }
 
-function renew(queue: JobQueue, [lease, ...pairs]: Args): Reply {
-  if (pairs.length % 2 !== 0) throw new CommandError(wrongArity('queue.renew'))
-  const expiryMs = queue.timeMs + parseMs(lease)
-  const renewed = new Map<ByteString, number>()
-  const replies: number[] = []
-  for (let at = 0; at < pairs.length; at += 2) {
-    const isHeld = queue.isHeld(pairs[at]!, pairs[at + 1]!)
-    if (isHeld) renewed.set(pairs[at]!, expiryMs)
-    replies.push(Number(isHeld))
-  }
-  if (renewed.size > 0) queue.active.setAll(renewed)
-  return replies
+function store(queue: JobQueue, { jobs, state, dueMs }: ReturnType<typeof parseJobs>): number {
+  if (jobs.size === 0) return 0
+  queue.jobs.setAll(jobs)
+  queue.enqueue([...jobs.keys()], state, dueMs)
+  return jobs.size
 }
 
-/** The error rolls back the handler's writes, which are in the same program. */
-function acknowledge(queue: JobQueue, [id = '', token = '']: Args): Reply {
-  if (!queue.isHeld(id, token)) throw new CommandError('LEASELOST the job is not held under this token')
-  queue.delete(id, [queue.active])
-  return OK
+const add = (queue: JobQueue, args: Args): Reply => store(queue, parseJobs(queue, args))
+
+/** The last job with this id, unless it has used an attempt or is running: it may then have missed the new work. */
+function findUnstarted(queue: JobQueue, id: ByteString): { uid: ByteString; set: SortedSet } | undefined {
+  const uid = queue.lists.last(listOf('id', id))
+  const set = uid === undefined ? undefined : queue.setOf(uid)
+  if (uid === undefined || set === undefined || set === queue.active) return undefined
+  return (queue.readState(uid).failures ?? 0) === 0 ? { uid, set } : undefined
 }
 
-function fail(queue: JobQueue, [id = '', token = '', message = '']: Args): Reply {
-  if (!queue.isHeld(id, token)) return 0
-  const { failures = 0, ...old } = queue.readState(id)
-  const state = { ...old, failures: failures + 1, token: undefined, error: message.slice(0, STATE_TEXT_BYTES_MAX) }
-  const delayMs = Math.max(old.backoff, exponentialDelays(old.backoff, BACKOFF_MS_MAX)(failures + 1))
-  queue.active.delete(id)
-  if (state.failures >= state.attempts) queue.put(queue.failed, queue.timeMs, [[id, state]])
-  else queue.put(queue.waiting, queue.timeMs + delayMs, [[id, state]])
-  return 1
+function addWith(queue: JobQueue, [groupText, idText, mode, ...rest]: Args): Reply {
+  const [group, id] = [parseName(groupText) || undefined, parseName(idText) || undefined]
+  const ifWaiting = parseChoice(mode, ['keep', 'replace', 'debounce'])
+  const { jobs, state, dueMs } = parseJobs(queue, rest)
+  if (id !== undefined && jobs.size > 1) throw new CommandError(SYNTAX)
+  const old = id === undefined ? undefined : findUnstarted(queue, id)
+  if (jobs.size === 0 || (old !== undefined && ifWaiting === 'keep')) return 'kept'
+  const keptDueMs = ifWaiting === 'replace' ? old?.set.scoreOf(old.uid) : undefined
+  if (old !== undefined) queue.delete(old.uid, old.set, queue.readState(old.uid))
+  store(queue, { jobs, state: { ...state, id, group }, dueMs: keptDueMs ?? dueMs })
+  return old === undefined ? 'added' : 'replaced'
 }
 
 function retry(queue: JobQueue, [id = '']: Args): Reply {
-  if (!queue.failed.delete(id)) return 0
-  const { addedAt, attempts, backoff } = queue.readState(id)
-  queue.put(queue.waiting, queue.timeMs, [[id, { addedAt, attempts, backoff }]])
+  const uid = queue.lists.last(listOf('failed', id)) ?? id
+  if (queue.setOf(uid) !== queue.failed) return 0
+  queue.requeueFailed(uid, { ...queue.readState(uid), failures: undefined, expiredTokens: undefined, error: undefined })
   return 1
 }
 
-const remove = (queue: JobQueue, [id = '']: Args): Reply => Number(queue.delete(id))
-
-function countJobs({ waiting, active, failed, timeMs }: JobQueue): Reply {
-  const dueCount = waiting.rankOfScore(timeMs, true)
-  return [dueCount, waiting.size - dueCount, active.size, failed.size]
+/** A running job stays until its run has ended, so that the next job of its id or group does not overlap it. */
+function removeOne(queue: JobQueue, uid: ByteString): boolean {
+  const [set, state] = [queue.setOf(uid), queue.readState(uid)]
+  if (set === undefined || state.isRemoved) return false
+  if (set === queue.active && state.token !== undefined) queue.writeState(uid, { ...state, isRemoved: true })
+  else queue.delete(uid, set, state)
+  return true
 }
 
-/** Lists the newest first, so that a loop that retries each job ends even if they fail again. */
-function listFailed(queue: JobQueue, [count, ...cursor]: Args): Reply {
-  const { failed } = queue
-  const countMax = parseCount(count, PAGE_JOB_COUNT_MAX)
-  let rank = failed.size
-  if (cursor.length > 0) {
-    const score = parseDouble(cursor[0]!)
-    if (score === undefined || cursor.length !== 2) throw new CommandError(SYNTAX)
-    rank = failed.rankOf(score, cursor[1]!)
+function remove(queue: JobQueue, [id = '']: Args): Reply {
+  const uids = [id, ...queue.lists.items(listOf('id', id)), ...queue.lists.items(listOf('failed', id))]
+  return uids.filter((uid) => removeOne(queue, uid)).length
+}
+
+/** Deletes the job of a schedule's next occurrence, unless that has passed. @returns whether a job remains */
+function cancelFutureOccurrence(queue: JobQueue, id: ByteString): boolean {
+  const uid = queue.lists.first(listOf('schedule', id))
+  const set = uid === undefined ? undefined : queue.setOf(uid)
+  if (uid === undefined || set === undefined) return false
+  const state = queue.readState(uid)
+  if ((state.scheduledAt ?? 0) <= queue.timeMs) return true
+  queue.delete(uid, set, state, false)
+  return false
+}
+
+function schedule(queue: JobQueue, [name, timing, timezone, missed, attempts, backoff, data = '']: Args): Reply {
+  const id = parseName(name)
+  const given: JobSchedule = {
+    timing: parseName(timing),
+    timezone: parseName(timezone),
+    missed: parseChoice(missed, ['run', 'skip']),
+    attempts: parseCount(attempts),
+    backoff: parseMs(backoff),
+    since: queue.timeMs,
+    data
   }
+  const next = nextOccurrence(given, queue.timeMs)
+  if (typeof next === 'string') throw new CommandError(`ERR invalid schedule: ${next}`)
+  const stored = queue.schedules.get(id)
+  const old = stored === undefined ? undefined : parseSchedule(stored)
+  const isSameTiming = old?.timing === given.timing && old.timezone === given.timezone
+  const text = encodeSchedule(isSameTiming ? { ...given, since: old.since } : given)
+  if (text === stored && queue.lists.first(listOf('schedule', id)) !== undefined) return 'kept'
+  queue.schedules.set(id, text)
+  if (!cancelFutureOccurrence(queue, id)) queue.addOccurrence(id, queue.timeMs)
+  return old === undefined ? 'added' : 'replaced'
+}
+
+function unschedule(queue: JobQueue, [id = '']: Args): Reply {
+  cancelFutureOccurrence(queue, id)
+  return Number(queue.schedules.delete(id))
+}
+
+function listSchedules(queue: JobQueue, [cursor]: Args): Reply {
+  const { found, next } = queue.schedules.scan(atLeast(0, cursor, NOT_AN_INTEGER), PAGE_JOB_COUNT_MAX, () => false)
+  const rows = found.map(([id, text]): Reply => {
+    const { timing, timezone, missed, attempts, backoff, data } = parseSchedule(text)
+    const uid = queue.lists.first(listOf('schedule', id))
+    const nextAt = uid === undefined ? undefined : queue.readState(uid).scheduledAt
+    return [id, timing, timezone, missed, attempts, backoff, data, nextAt ?? null]
+  })
+  return [next, rows]
+}
+
+function countJobs({ waiting, blocked, active, failed, timeMs }: JobQueue): Reply {
+  const dueCount = waiting.rankOfScore(timeMs, true) + blocked.rankOfScore(timeMs, true)
+  return [dueCount, waiting.size + blocked.size - dueCount, active.size, failed.size]
+}
+
+type Listed = readonly [score: number, uid: ByteString]
+
+/** The first jobs in a state after the cursor. Failed jobs descend, so that a loop that retries each of them ends. */
+function findJobs(queue: JobQueue, state: ByteString, count: number, cursor: Listed | undefined): Listed[] {
+  const read = (set: SortedSet, from: number, to: number): Listed[] =>
+    Array.from({ length: Math.max(0, to - from) }, (_, at) => [set.scoreAt(from + at), set.memberAt(from + at)])
+  if (state === 'failed') {
+    const to = cursor === undefined ? queue.failed.size : queue.failed.rankOf(...cursor)
+    return read(queue.failed, Math.max(0, to - count), to).reverse()
+  }
+  const found = (state === 'active' ? [queue.active] : [queue.waiting, queue.blocked]).flatMap((set) => {
+    const dueCount = set.rankOfScore(queue.timeMs, true)
+    const after = cursor === undefined ? 0 : set.rankOf(cursor[0], `${cursor[1]}\0`)
+    const from = Math.max(after, state === 'delayed' ? dueCount : 0)
+    return read(set, from, Math.min(from + count, state === 'waiting' ? dueCount : set.size))
+  })
+  return found.sort((left, right) => left[0] - right[0] || (left[1] < right[1] ? -1 : 1)).slice(0, count)
+}
+
+function listJobs(queue: JobQueue, [stateText, count, time, afterUid]: Args): Reply {
+  const state = parseChoice(stateText, ['waiting', 'delayed', 'active', 'failed'])
+  const afterScore = time === undefined ? undefined : parseDouble(time)
+  const cursor = afterScore === undefined || afterUid === undefined ? undefined : ([afterScore, afterUid] as const)
+  if (time !== undefined && cursor === undefined) throw new CommandError(SYNTAX)
   const page: Reply[] = []
-  for (let bytes = 0; rank > 0 && page.length < countMax;) {
-    const id = failed.memberAt(--rank)
-    const data = queue.jobs.get(id) ?? 'null'
-    const { failures = 0, addedAt, error = '' } = queue.readState(id)
-    bytes += id.length + data.length + error.length
+  let bytes = 0
+  for (const [score, uid] of findJobs(queue, state, parseCount(count, PAGE_JOB_COUNT_MAX), cursor)) {
+    const data = queue.jobs.get(uid) ?? 'null'
+    const { failures = 0, addedAt, id = null, group = null, scheduledAt = null, error = null } = queue.readState(uid)
+    bytes += uid.length + data.length + (error?.length ?? 0)
     if (bytes > PAGE_BYTES && page.length > 0) break
-    page.push([id, data, failures, addedAt, String(failed.scoreAt(rank)), error])
+    page.push([uid, data, failures, addedAt, id, group, scheduledAt, String(score), error])
   }
   return page
 }
@@ -156,19 +189,31 @@ const onQueue =
       usage,
       arity,
       summary,
-      (prefix, args, context) => run(new JobQueue(prefix, context.keys), args.slice(1), context),
+      (prefix, args, context) => {
+        const queue = new JobQueue(prefix, context.keys)
+        const reply = run(queue, args.slice(1), context)
+        if (declare === writeCommand) queue.endCommand()
+        return reply
+      },
       { keys: ([prefix = '']) => queueKeysOf(prefix) }
     )
 const [read, write] = [onQueue(readCommand), onQueue(writeCommand)]
 
+const JOBS = 'delay attempts backoff uid data [uid data ...]'
+
 export const QUEUE_COMMANDS: readonly Command[] = [
-  write('QUEUE.ADD prefix delay attempts backoff id data [id data ...]', -7, 'Adds the jobs whose ids are new', add),
+  write(`QUEUE.ADD prefix ${JOBS}`, -7, 'Adds the jobs whose uids are new', add),
+  write(`QUEUE.ADDWITH prefix group id KEEP|REPLACE|DEBOUNCE ${JOBS}`, -10, 'Adds jobs with a group or an id', addWith),
   write('QUEUE.CLAIM prefix token lease count', 5, 'Leases jobs that are due', claim),
-  write('QUEUE.RENEW prefix lease id token [id token ...]', -5, 'Renews the leases of jobs', renew),
-  write('QUEUE.ACK prefix id token', 4, 'Completes a leased job', acknowledge),
-  write('QUEUE.FAIL prefix id token message', 5, 'Records a failed attempt of a leased job', fail),
+  write('QUEUE.RENEW prefix lease uid token [uid token ...]', -5, 'Renews the leases of jobs', renew),
+  write('QUEUE.ACK prefix uid token', 4, 'Completes a leased job', acknowledge),
+  write('QUEUE.FAIL prefix uid token message', 5, 'Records a failed attempt of a leased job', fail),
+  write('QUEUE.RELEASE prefix token delay [uid ...]', -4, 'Ends leases without using an attempt', release),
   write('QUEUE.RETRY prefix id', 3, 'Moves a failed job back into its queue', retry),
-  write('QUEUE.REMOVE prefix id', 3, 'Deletes a job in any state', remove),
+  write('QUEUE.REMOVE prefix id', 3, 'Deletes jobs in any state', remove),
+  write('QUEUE.SCHEDULE prefix id timing timezone RUN|SKIP attempts backoff data', 9, 'Sets a schedule', schedule),
+  write('QUEUE.UNSCHEDULE prefix id', 3, 'Deletes a schedule', unschedule),
+  read('QUEUE.SCHEDULES prefix cursor', 3, 'Returns schedules', listSchedules),
   read('QUEUE.COUNTS prefix', 2, 'Counts the waiting, delayed, active and failed jobs', countJobs),
-  read('QUEUE.FAILED prefix count [time id]', -3, 'Returns failed jobs, newest first', listFailed)
+  read('QUEUE.JOBS prefix WAITING|DELAYED|ACTIVE|FAILED count [time uid]', -4, 'Returns jobs', listJobs)
 ]

@@ -1,68 +1,59 @@
-/** A job queue, stored in three sorted sets and two hashes. See `src/client/database/queues/DESIGN.md`. */
+/** A job queue's keys, and the moves of jobs between them. See `src/client/database/queues/DESIGN.md`. */
+import { TIME_MS_MAX } from '../../../../protocols/kv/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import type { Keyspace } from '../storage/keyspace.js'
+import { FifoLists } from './fifo-lists.js'
 import { HashTable } from './hash-table.js'
+import { nextOccurrence, parseSchedule } from './job-schedule.js'
+import { parseJobState } from './job-state.js'
+import type { JobState } from './job-state.js'
 import { SortedSet } from './sorted-set.js'
 
-/** The value of a job in the hash `state`, as JSON. Times are in ms. */
-export interface JobState {
-  readonly addedAt: number
-  /** The number of failures at which the job moves to `failed`. */
-  readonly attempts: number
-  /** The delay after the first failure. */
-  readonly backoff: number
-  readonly failures?: number | undefined
-  /** How often the job's lease has expired. */
-  readonly expiries?: number | undefined
-  /** The lease token of the claim that holds the job. */
-  readonly token?: ByteString | undefined
-  /** The message of the last failure. */
-  readonly error?: ByteString | undefined
-}
+const KEY_NAMES = ['waiting', 'blocked', 'active', 'failed', 'jobs', 'state', 'order', 'schedules', 'next']
+/** The work units of computing an occurrence in a time zone. */
+const OCCURRENCE_WORK = 400
 
-/** The maximum length of a stored token or error message. */
-export const STATE_TEXT_BYTES_MAX = 4096
+export const queueKeysOf = (prefix: ByteString): ByteString[] => KEY_NAMES.map((name) => prefix + name)
 
-export const queueKeysOf = (prefix: ByteString): ByteString[] =>
-  ['waiting', 'active', 'failed', 'jobs', 'state'].map((name) => prefix + name)
+/** The name of the FIFO list of the unfinished jobs with this id, group or schedule, or the failed ones with this id. */
+export const listOf = (kind: 'id' | 'group' | 'schedule' | 'failed', name: ByteString): ByteString => kind[0]! + name
 
-const asCount = (value: unknown): number | undefined =>
-  typeof value === 'number' && Number.isSafeInteger(value) && value >= 0 ? value : undefined
+const listsOf = (state: JobState): ByteString[] =>
+  (['id', 'group', 'schedule'] as const).flatMap((kind) => (state[kind] === undefined ? [] : listOf(kind, state[kind])))
 
-/** An escape in JSON can produce a character that is not a byte. */
-const asBytes = (value: unknown): ByteString | undefined =>
-  typeof value === 'string' && value.length <= STATE_TEXT_BYTES_MAX && !/[\u0100-\uffff]/.test(value)
-    ? value
-    : undefined
-
-function parseFields(text: ByteString): Partial<Record<keyof JobState, unknown>> {
-  try {
-    return (JSON.parse(text) as object | null) ?? {}
-  } catch {
-    return {}
-  }
-}
+const failedListsOf = ({ id }: JobState): ByteString[] => (id === undefined ? [] : [listOf('failed', id)])
 
 /** A queue during one command. Any client can write its keys, so nothing here assumes that they agree. */
 export class JobQueue {
-  /** Job ids by due time. */
+  /** The uids of the jobs that are first in all their lists, by due time. */
   readonly waiting: SortedSet
-  /** Job ids by lease expiry. */
+  /** The other jobs that have not started, by due time. */
+  readonly blocked: SortedSet
+  /** By lease expiry. */
   readonly active: SortedSet
-  /** Job ids by the time of their last failure. */
+  /** By the time of their last failure. */
   readonly failed: SortedSet
   readonly jobs: HashTable
+  readonly schedules: HashTable
+  readonly lists: FifoLists
+  readonly #order: SortedSet
   readonly #states: HashTable
+  readonly #published: ByteString | undefined
   readonly #keys: Keyspace
   readonly #prefix: ByteString
 
   /** @throws {CommandError} if a key has another type */
   constructor(prefix: ByteString, keys: Keyspace) {
     this.waiting = new SortedSet(keys.openOrCreate(`${prefix}waiting`, 'zset'))
+    this.blocked = new SortedSet(keys.openOrCreate(`${prefix}blocked`, 'zset'))
     this.active = new SortedSet(keys.openOrCreate(`${prefix}active`, 'zset'))
     this.failed = new SortedSet(keys.openOrCreate(`${prefix}failed`, 'zset'))
+    this.#order = new SortedSet(keys.openOrCreate(`${prefix}order`, 'zset'))
     this.jobs = new HashTable(keys.openOrCreate(`${prefix}jobs`, 'hash'))
     this.#states = new HashTable(keys.openOrCreate(`${prefix}state`, 'hash'))
+    this.schedules = new HashTable(keys.openOrCreate(`${prefix}schedules`, 'hash'))
+    this.#published = keys.getString(`${prefix}next`)
+    this.lists = new FifoLists(this.#order)
     this.#keys = keys
     this.#prefix = prefix
   }
@@ -72,48 +63,122 @@ export class JobQueue {
     return Math.floor(this.#keys.clockOf(`${this.#prefix}waiting`).timeMs())
   }
 
+  /** When a job is next due or a lease expires. Undefined if never. */
+  get nextMs(): number | undefined {
+    const firstOf = (set: SortedSet): number => (set.size === 0 ? Infinity : set.scoreAt(0))
+    const nextMs = Math.min(firstOf(this.waiting), firstOf(this.active))
+    return nextMs > TIME_MS_MAX ? undefined : Math.ceil(nextMs)
+  }
+
   get #sets(): SortedSet[] {
-    return [this.waiting, this.active, this.failed]
+    return [this.waiting, this.blocked, this.active, this.failed]
   }
 
-  has(id: ByteString): boolean {
-    return this.jobs.rankOf(id) >= 0 && this.#sets.some((set) => set.scoreOf(id) !== undefined)
+  /** The sorted set that has the job. */
+  setOf(uid: ByteString): SortedSet | undefined {
+    return this.jobs.rankOf(uid) < 0 ? undefined : this.#sets.find((set) => set.scoreOf(uid) !== undefined)
   }
 
-  isHeld(id: ByteString, token: ByteString): boolean {
-    return this.active.scoreOf(id) !== undefined && this.readState(id).token === token
+  readState(uid: ByteString): JobState {
+    return parseJobState(this.#states.get(uid) ?? '{}')
   }
 
-  /** Reads a job's state. Missing and invalid fields get defaults, with which the job runs once. */
-  readState(id: ByteString): JobState {
-    const fields = parseFields(this.#states.get(id) ?? '{}')
-    return {
-      addedAt: asCount(fields.addedAt) ?? 0,
-      attempts: asCount(fields.attempts) ?? 1,
-      backoff: asCount(fields.backoff) ?? 0,
-      failures: asCount(fields.failures),
-      expiries: asCount(fields.expiries),
-      token: asBytes(fields.token),
-      error: asBytes(fields.error)
-    }
+  writeState(uid: ByteString, state: JobState): void {
+    this.#states.set(uid, JSON.stringify(state))
   }
 
   /** Puts jobs into one of the sorted sets, and stores their states. */
-  put(set: SortedSet, score: number, jobs: ReadonlyArray<readonly [id: ByteString, state: JobState]>): void {
+  put(set: SortedSet, score: number, jobs: ReadonlyArray<readonly [uid: ByteString, state: JobState]>): void {
     if (jobs.length === 0) return
-    set.setAll(new Map(jobs.map(([id]) => [id, score])))
-    this.#states.setAll(new Map(jobs.map(([id, state]) => [id, JSON.stringify(state)])))
+    set.setAll(new Map(jobs.map(([uid]) => [uid, score])))
+    this.#states.setAll(new Map(jobs.map(([uid, state]) => [uid, JSON.stringify(state)])))
   }
 
-  /** Deletes a job. @returns whether it was in one of `sets` */
-  delete(id: ByteString, sets = this.#sets): boolean {
-    const wasFound = sets.filter((set) => set.delete(id)).length > 0
-    const isEmpty = this.#sets.every(({ size }) => size === 0)
-    for (const table of [this.jobs, this.#states]) {
-      // The last job also deletes the entries that were orphaned when a client deleted a sorted set.
-      if (isEmpty && table.size > 0) table.deleteAt(0, table.size)
-      else table.delete(id)
-    }
-    return wasFound
+  /** Puts jobs that are in no set behind the others with their id, group or schedule. */
+  enqueue(uids: readonly ByteString[], state: JobState, dueMs: number): void {
+    const lists = listsOf(state)
+    const first = lists.length === 0 ? undefined : this.lists.append(lists, uids)
+    const jobs = uids.map((uid, at) => [uid, first === undefined ? state : { ...state, position: first + at }] as const)
+    const freeCount = first === undefined ? jobs.length : Number(first === 0)
+    this.put(this.waiting, dueMs, jobs.slice(0, freeCount))
+    this.put(this.blocked, dueMs, jobs.slice(freeCount))
+  }
+
+  /** Deletes a job that is in `set`. @param isFollowed whether its schedule gets the next occurrence */
+  delete(uid: ByteString, set: SortedSet, state: JobState, isFollowed = true): void {
+    this.#leave(uid, set, state)
+    this.jobs.delete(uid)
+    this.#states.delete(uid)
+    if (isFollowed) this.#follow(state)
+  }
+
+  /** Moves an active job to `failed`, where it blocks no other. */
+  moveToFailed(uid: ByteString, state: JobState): void {
+    this.#leave(uid, this.active, state)
+    const position = state.id === undefined ? undefined : this.lists.append(failedListsOf(state), [uid])
+    this.put(this.failed, this.timeMs, [[uid, { ...state, token: undefined, schedule: undefined, position }]])
+    this.#follow(state)
+  }
+
+  /** Moves a failed job to the end of the queue and of its lists. */
+  requeueFailed(uid: ByteString, state: JobState): void {
+    this.#leave(uid, this.failed, state)
+    this.enqueue([uid], { ...state, position: undefined }, this.timeMs)
+  }
+
+  /** Adds the job of a schedule's first occurrence after `afterMs`, if the schedule exists. */
+  addOccurrence(id: ByteString, afterMs: number): void {
+    const text = this.schedules.get(id)
+    if (text === undefined) return
+    const [schedule, { timeMs }] = [parseSchedule(text), this]
+    const { attempts, backoff, since, missed, data } = schedule
+    this.#keys.work.spend(OCCURRENCE_WORK)
+    const scheduledAt = nextOccurrence(schedule, Math.max(afterMs, since, missed === 'skip' ? timeMs : 0))
+    if (typeof scheduledAt === 'string') return
+    const uid = `${id}@${scheduledAt}`
+    if (this.setOf(uid) !== undefined) return this.addOccurrence(id, scheduledAt)
+    this.jobs.set(uid, data)
+    const state = { addedAt: timeMs, attempts, backoff, schedule: id, scheduledAt }
+    this.enqueue([uid], state, Math.max(timeMs, scheduledAt))
+  }
+
+  /** To be called last by each write command. Updates the key that idle workers watch. */
+  endCommand(): void {
+    if (this.waiting.size + this.active.size === 0) this.#repair()
+    const { nextMs, timeMs } = this
+    // 0 stands for any time in the past, so that a backlog causes no events.
+    const due = nextMs === undefined ? undefined : String(nextMs <= timeMs ? 0 : nextMs)
+    if (due === this.#published?.split(' ', 1)[0]) return
+    if (due === undefined) this.#keys.delete(`${this.#prefix}next`)
+    else this.#keys.setString(`${this.#prefix}next`, `${due} ${timeMs}`, undefined)
+  }
+
+  /** Unblocks a job, or deletes orphaned entries. Either is needed only if a client has changed the keys directly. */
+  #repair(): void {
+    if (this.blocked.size > 0) this.#unblock(this.blocked.memberAt(0))
+    else if (this.failed.size === 0)
+      for (const table of [this.jobs, this.#states, this.#order]) if (table.size > 0) table.deleteAt(0, table.size)
+  }
+
+  #follow({ schedule, scheduledAt = 0 }: JobState): void {
+    if (schedule !== undefined) this.addOccurrence(schedule, scheduledAt)
+  }
+
+  /** Takes a job out of its set and its lists, and unblocks the jobs that then are first in all of theirs. */
+  #leave(uid: ByteString, set: SortedSet, state: JobState): void {
+    set.delete(uid)
+    if (state.position === undefined) return
+    const lists = set === this.failed ? failedListsOf(state) : listsOf(state)
+    for (const list of lists) this.lists.delete(list, state.position, uid)
+    for (const next of lists.flatMap((list) => this.lists.first(list) ?? []))
+      if (listsOf(this.readState(next)).every((list) => this.lists.first(list) === next)) this.#unblock(next)
+  }
+
+  /** The job goes behind those that are due, so that a group's backlog does not delay other groups. */
+  #unblock(uid: ByteString): void {
+    const dueMs = this.blocked.scoreOf(uid)
+    if (dueMs === undefined) return
+    this.blocked.delete(uid)
+    this.waiting.setAll(new Map([[uid, Math.max(dueMs, this.timeMs)]]))
   }
 }

@@ -7,7 +7,7 @@ import type { Job } from './batch.js'
 const WAKING_COMMANDS: ReadonlySet<string> = new Set(
   `lpush rpush lpushx rpushx linsert lmove rpoplpush blmove brpoplpush sort xadd rename renamenx copy
    zadd zincrby zrangestore zunionstore zinterstore zdiffstore geoadd geosearchstore georadius georadiusbymember
-   queue.add queue.retry queue.fail`.split(/\s+/)
+   queue.add queue.addwith queue.retry queue.fail queue.release queue.ack queue.remove queue.schedule`.split(/\s+/)
 )
 
 /**

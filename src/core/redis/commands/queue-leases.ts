@@ -1,0 +1,153 @@
+/** The commands of a queue's workers: how a run of a job begins and ends. Durations are in ms. */
+import { exponentialDelays } from '../../../base/index.js'
+import { TIME_MS_MAX } from '../../../../protocols/kv/index.js'
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import { CommandError, NOT_AN_INTEGER, wrongArity } from '../errors.js'
+import { OK } from '../reply.js'
+import type { Reply } from '../reply.js'
+import type { JobQueue } from '../types/job-queue.js'
+import { STATE_TEXT_BYTES_MAX } from '../types/job-state.js'
+import type { JobState } from '../types/job-state.js'
+import type { SortedSet } from '../types/sorted-set.js'
+import { atLeast, buildList } from './arguments.js'
+import type { Args, Context } from './command.js'
+
+/** The most jobs in a reply. Their tokens must fit into the 64 KiB by which a step may grow a full disk. */
+export const PAGE_JOB_COUNT_MAX = 256
+/** A reply has at most this many bytes of jobs, or one job. */
+export const PAGE_BYTES = 256 * 1024
+const TOKEN_BYTES_MAX = 64
+const EXPIRED_TOKEN_COUNT_MAX = 4
+/**
+ * A job whose last attempt has lost its lease fails this much later. The store may just have returned from an outage,
+ * and workers retry their releases at least once a second.
+ */
+const RELEASE_WAIT_MS = 5000
+/** The backoff stops doubling at an hour. */
+const BACKOFF_MS_MAX = 3_600_000
+const EXPIRED = "the job's lease expired: its worker crashed, was killed, or blocked its event loop"
+
+export const parseMs = (arg: ByteString | undefined): number => Math.min(TIME_MS_MAX, atLeast(0, arg, NOT_AN_INTEGER))
+
+const hasNoAttempt = ({ failures = 0, attempts }: JobState): boolean => failures >= attempts
+
+/** The state of a job whose run with this token has not ended. */
+function findRun(queue: JobQueue, uid: ByteString, token: ByteString): JobState | undefined {
+  const state = queue.active.scoreOf(uid) === undefined ? undefined : queue.readState(uid)
+  return state?.token === token ? state : undefined
+}
+
+/** Moves an active job to `waiting`. Without a delay, it goes before the backlog. */
+function requeue(queue: JobQueue, uid: ByteString, state: JobState, delayMs?: number): void {
+  const dueMs = delayMs === undefined ? Math.min(queue.timeMs, state.addedAt) : queue.timeMs + delayMs
+  queue.active.delete(uid)
+  queue.put(queue.waiting, dueMs, [[uid, { ...state, token: undefined }]])
+}
+
+function expire(queue: JobQueue, uid: ByteString, leaseMs: number, { host }: Context): void {
+  const old = queue.readState(uid)
+  if (old.isRemoved) return queue.delete(uid, queue.active, old)
+  if (old.token === undefined) return hasNoAttempt(old) ? queue.moveToFailed(uid, old) : requeue(queue, uid, old)
+  const expiredTokens = [...(old.expiredTokens ?? []), old.token].slice(-EXPIRED_TOKEN_COUNT_MAX)
+  const state = { ...old, token: undefined, expiredTokens, failures: (old.failures ?? 0) + 1, error: EXPIRED }
+  if (hasNoAttempt(state)) queue.put(queue.active, queue.timeMs + RELEASE_WAIT_MS, [[uid, state]])
+  else if (expiredTokens.length === 1) requeue(queue, uid, state)
+  // The random delay separates a job that crashes its worker from the jobs that were claimed with it.
+  else requeue(queue, uid, state, host.random.between(0, Math.min(leaseMs, BACKOFF_MS_MAX)))
+}
+
+export function claim(queue: JobQueue, [token = '', lease, count]: Args, context: Context): Reply {
+  const { waiting, active, timeMs } = queue
+  const [leaseMs, countMax] = [parseMs(lease), Math.min(PAGE_JOB_COUNT_MAX, atLeast(0, count, NOT_AN_INTEGER))]
+  if (token.length > TOKEN_BYTES_MAX) throw new CommandError(`LIMIT a token may have at most ${TOKEN_BYTES_MAX} bytes`)
+  for (let left = Math.min(PAGE_JOB_COUNT_MAX, active.rankOfScore(timeMs, true)); left > 0; left--)
+    expire(queue, active.memberAt(0), leaseMs, context)
+  const claimed: Array<[ByteString, JobState]> = []
+  const orphans: ByteString[] = []
+  const page: Reply[] = []
+  const dueCount = Math.min(countMax, waiting.rankOfScore(timeMs, true))
+  let rank = 0
+  for (let bytes = 0; rank < dueCount; rank++) {
+    const uid = waiting.memberAt(rank)
+    const data = queue.jobs.get(uid)
+    bytes += uid.length + (data?.length ?? 0)
+    if (bytes > PAGE_BYTES && page.length > 0) break
+    if (data === undefined) orphans.push(uid)
+    else {
+      const state = queue.readState(uid)
+      const { failures = 0, addedAt, id = null, group = null, scheduledAt = null } = state
+      claimed.push([uid, { ...state, token }])
+      page.push([uid, data, failures, addedAt, id, group, scheduledAt])
+    }
+  }
+  if (rank > 0) waiting.deleteAt(0, rank)
+  queue.put(active, timeMs + leaseMs, claimed)
+  for (const uid of orphans) queue.delete(uid, waiting, queue.readState(uid))
+  const { nextMs } = queue
+  return [nextMs === undefined ? -1 : Math.max(0, nextMs - timeMs), page, timeMs]
+}
+
+export function renew(queue: JobQueue, [lease, ...pairs]: Args): Reply {
+  if (pairs.length % 2 !== 0) throw new CommandError(wrongArity('queue.renew'))
+  const expiryMs = queue.timeMs + parseMs(lease)
+  const renewed = new Map<ByteString, number>()
+  const replies: number[] = []
+  for (let at = 0; at < pairs.length; at += 2) {
+    const state = findRun(queue, pairs[at]!, pairs[at + 1]!)
+    const isHeld = state !== undefined && !state.isRemoved
+    if (isHeld) renewed.set(pairs[at]!, expiryMs)
+    replies.push(Number(isHeld))
+  }
+  if (renewed.size > 0) queue.active.setAll(renewed)
+  return replies
+}
+
+/** The error rolls back the handler's writes, which are in the same program. */
+export function acknowledge(queue: JobQueue, [uid = '', token = '']: Args): Reply {
+  const state = findRun(queue, uid, token)
+  if (state === undefined || state.isRemoved) throw new CommandError('LEASELOST the job is not held under this token')
+  queue.delete(uid, queue.active, state)
+  return OK
+}
+
+export function fail(queue: JobQueue, [uid = '', token = '', message = '']: Args): Reply {
+  const old = findRun(queue, uid, token)
+  if (old === undefined) return 0
+  const state = { ...old, failures: (old.failures ?? 0) + 1, error: message.slice(0, STATE_TEXT_BYTES_MAX) }
+  const delayMs = Math.max(state.backoff, exponentialDelays(state.backoff, BACKOFF_MS_MAX)(state.failures))
+  if (state.isRemoved) queue.delete(uid, queue.active, state)
+  else if (hasNoAttempt(state)) queue.moveToFailed(uid, state)
+  else requeue(queue, uid, state, delayMs)
+  return 1
+}
+
+/** Ends a run without using an attempt. If its lease has expired, gives that attempt back. */
+function releaseOne(queue: JobQueue, uid: ByteString, token: ByteString, delayMs: number | undefined): boolean {
+  const run = findRun(queue, uid, token)
+  if (run?.isRemoved) queue.delete(uid, queue.active, run)
+  else if (run !== undefined) requeue(queue, uid, run, delayMs)
+  if (run !== undefined) return true
+  const { expiredTokens = [], failures = 1, ...old } = queue.readState(uid)
+  if (!expiredTokens.includes(token)) return false
+  const others = expiredTokens.filter((each) => each !== token)
+  const error = failures > 1 ? old.error : undefined
+  const state = { ...old, error, failures: Math.max(0, failures - 1), expiredTokens: others }
+  const set = queue.setOf(uid)
+  if (set === queue.failed) queue.requeueFailed(uid, state)
+  else if (set === queue.active && state.token === undefined) requeue(queue, uid, state, delayMs)
+  else queue.writeState(uid, state)
+  return true
+}
+
+const firstMembers = (set: SortedSet, countMax: number): ByteString[] =>
+  buildList(Math.min(set.size, countMax), (rank) => set.memberAt(rank))
+
+/** Without uids, it searches where the jobs of a claim whose reply was lost can be. */
+export function release(queue: JobQueue, [token = '', delay, ...given]: Args): Reply {
+  const delayMs = parseMs(delay) || undefined
+  const uids =
+    given.length > 0
+      ? given
+      : [...firstMembers(queue.active, Infinity), ...firstMembers(queue.waiting, PAGE_JOB_COUNT_MAX)]
+  return uids.filter((uid) => releaseOne(queue, uid, token, delayMs)).length
+}

@@ -1,0 +1,50 @@
+/** The schedules of a job queue: their stored form, and their occurrences. */
+import { Cron } from 'croner'
+import { TIME_MS_MAX } from '../../../../protocols/kv/index.js'
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import { asBytes, asCount, parseFields } from './job-state.js'
+
+/** A value of the hash `schedules`: a line of JSON, and then `data`. Times are in ms. */
+export interface JobSchedule {
+  /** An interval in decimal, or a cron pattern. */
+  readonly timing: ByteString
+  readonly timezone: ByteString
+  /** What becomes of the occurrences that pass before the previous one's job has ended. */
+  readonly missed: 'run' | 'skip'
+  readonly attempts: number
+  readonly backoff: number
+  /** When `timing` and `timezone` were set. No occurrence is earlier. */
+  readonly since: number
+  readonly data: ByteString
+}
+
+export const encodeSchedule = ({ timing, timezone, missed, attempts, backoff, since, data }: JobSchedule): ByteString =>
+  `${JSON.stringify({ timing, timezone, missed, attempts, backoff, since })}\n${data}`
+
+export function parseSchedule(text: ByteString): JobSchedule {
+  const end = text.indexOf('\n')
+  const fields = parseFields<JobSchedule>(text.slice(0, end))
+  return {
+    timing: asBytes(fields.timing) ?? '',
+    timezone: asBytes(fields.timezone) ?? '',
+    missed: fields.missed === 'skip' ? 'skip' : 'run',
+    attempts: asCount(fields.attempts) ?? 1,
+    backoff: asCount(fields.backoff) ?? 0,
+    since: asCount(fields.since) ?? 0,
+    data: text.slice(end + 1)
+  }
+}
+
+/** The first occurrence after a time, or why there is none. Intervals count from 1970, so all callers agree. */
+export function nextOccurrence({ timing, timezone }: JobSchedule, afterMs: number): number | string {
+  let nextMs: number | undefined
+  try {
+    if (/^[1-9]\d*$/.test(timing)) nextMs = (Math.floor(afterMs / Number(timing)) + 1) * Number(timing)
+    // Croner would take a text with a colon for a single date.
+    else if (timing.includes(':')) return 'a cron pattern has five fields, or six with the seconds'
+    else nextMs = new Cron(timing, { timezone: timezone || 'UTC' }).nextRun(new Date(afterMs))?.getTime()
+  } catch (error) {
+    return (error as Error).message.replace(/[^ -~]/g, '?')
+  }
+  return nextMs !== undefined && nextMs > afterMs && nextMs <= TIME_MS_MAX ? nextMs : 'it has no further occurrence'
+}
