@@ -26,6 +26,7 @@ import type { DrawOptions } from './draw-scenario.js'
 import { editingScenario } from './edits.js'
 import { expectingScenario } from './expect.js'
 import { growthScenario } from './growth.js'
+import { jobQueueScenario } from './job-queue.js'
 import { addLongPause } from './long-pauses.js'
 import { losingScenario } from './losses.js'
 import { namingScenario } from './names.js'
@@ -90,6 +91,7 @@ export interface Profile<Name extends string = string> {
 }
 
 const FIXED_MEMBERS = 'the checks of publish/subscribe take all connected nodes for members'
+const KEPT_REPLIES = "the job queue's clients need every reply from its idempotency record"
 const LAST_REPLICA = 'a member that is lost or replaced may hold the last good replica of a value'
 
 /**
@@ -288,6 +290,13 @@ const ROWS = [
     seeds: 12,
     nodesMin: 3,
     excludes: { pubsub: FIXED_MEMBERS }
+  },
+  {
+    name: 'job-queue',
+    help: "producers and workers of db.queue, checked against a job's state machine; at most 2s",
+    generate: jobQueueScenario,
+    seeds: 8,
+    excludes: { pubsub: FIXED_MEMBERS, damage: KEPT_REPLIES, 'long-pauses': KEPT_REPLIES }
   },
   {
     name: 'no-replicas',

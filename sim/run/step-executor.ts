@@ -3,6 +3,7 @@ import { DiskError } from '../../src/ports/index.js'
 import { AVAILABLE_BYTES } from '../disk/virtual-disk.js'
 import type { DiskImage } from '../disk/virtual-disk.js'
 import type { ClusterObserver } from '../observe/index.js'
+import { JobQueueRun } from '../job-queue/index.js'
 import { PubSubRun } from '../pubsub/index.js'
 import type { Action, DiskFault } from '../scenario/actions.js'
 import type { Scenario, Step } from '../scenario/scenario.js'
@@ -85,6 +86,7 @@ export class StepExecutor {
   readonly withoutReplicas: NoReplicaMemberRunner
   /** The pub/sub clients and their checks. Undefined until a `pubsub` step has run. */
   pubSub: PubSubRun | undefined
+  jobQueue: JobQueueRun | undefined
   readonly #context: ActionContext
   readonly #images = new Map<string, DiskImage>()
   /** Nodes that are allowed to exit on their own, because their disk was damaged or restored to an earlier state. */
@@ -443,6 +445,10 @@ export class StepExecutor {
         note('clients publish and subscribe')
         this.pubSub ??= new PubSubRun(world, selection.random, (...given) => this.#context.violate(...given))
         return this.#activeFaults.add(this.pubSub.start(action.operationsPerSecond))
+      case 'job-queue':
+        note('clients add and run jobs')
+        this.jobQueue ??= new JobQueueRun(world, selection.random, (...given) => this.#context.violate(...given))
+        return this.#activeFaults.add(this.jobQueue.start(action.operationsPerSecond))
       case 'list-append':
         note('clients append to lists')
         return this.#context.twoPhase?.start(action.operationsPerSecond)

@@ -95,7 +95,7 @@ export const isBrief = (scenario: Scenario): boolean =>
   hasDamage(scenario) ||
   hasTwoPhaseSteps(scenario) ||
   hasCheapLoad(scenario) ||
-  scenario.steps.some(({ action }) => action.do === 'pubsub')
+  scenario.steps.some(({ action }) => action.do === 'pubsub' || action.do === 'job-queue')
 
 /**
  * Checks what must hold after the simulator has ended all faults: writes succeed, every key can be read, all nodes

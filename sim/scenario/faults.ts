@@ -178,6 +178,8 @@ export type Fault =
       readonly drainUs: number
       readonly generations: number
     }
+  /** Until the faults end, clients add the jobs of a queue, and run them (`sim/job-queue`). */
+  | { readonly do: 'job-queue'; readonly operationsPerSecond: number }
   /** Until the faults end, clients on all nodes publish, subscribe and unsubscribe (`sim/pubsub`). */
   | { readonly do: 'pubsub'; readonly operationsPerSecond: number }
   /** Until the faults end, clients append to lists in several partitions, and read them (`sim/two-phase`). */

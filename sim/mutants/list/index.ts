@@ -37,6 +37,7 @@ import { storeMutants } from './store.js'
 import { twoPhaseMutants } from './two-phase.js'
 import { twoPhaseStoreMutants } from './two-phase-store.js'
 import { twoPhaseReadMutants } from './two-phase-reads.js'
+import { jobQueueMutants } from './job-queue.js'
 import { untaggedMutants } from './untagged.js'
 import { writeBackMutants } from './write-back.js'
 import { zoneMutants } from './zones.js'
@@ -86,6 +87,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...untaggedMutants,
   ...twoPhaseReadMutants,
   ...twoPhaseDirectedMutants,
+  ...jobQueueMutants,
   ...pubSubMutants,
   ...determinismMutants
 ]

@@ -1,0 +1,1 @@
+export { JobQueueRun } from './job-queue-run.js'
