@@ -17,6 +17,7 @@ import { lockCommand } from './lock.js'
 import { membersCommand } from './members.js'
 import { partitionsCommand } from './partitions.js'
 import { publishCommand } from './publish.js'
+import { queueCommand } from './queue.js'
 import { recoverCommand } from './recover.js'
 import { restoreCommand } from './restore.js'
 import { revokeCommand } from './revoke.js'
@@ -48,6 +49,7 @@ export const COMMANDS = {
   lock: lockCommand,
   publish: publishCommand,
   subscribe: subscribeCommand,
+  queue: queueCommand,
   check: checkCommand,
   doctor: doctorCommand,
   scrub: scrubCommand,

@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { connect } from '../../../src/client.js'
 import { UNREACHABLE_URL } from '../../client/http/fake-nodes.js'
 import { expect, suite } from '../../harness.js'
 import { eventually, MAIN, NodeProcess, standaloneFlags, temporaryDirectory } from '../../process/processes.js'
@@ -43,6 +44,23 @@ suite('the data commands with a real node', ({ test, before, after }) => {
     await outOf('set empty')
     expect.is(await outOf('get empty'), '')
     expect.is((await run('set large', { stdin: Buffer.concat([bytes, Buffer.of(0)]) })).code, 1)
+  })
+
+  test('show queues, their jobs and their schedules', async () => {
+    const db = await connect(env.GOKEYDB_URL.split(','))
+    await db.queue('mail').add({ to: 'ada' }, { id: 'hello\u001b', group: 'g' })
+    await db.queue('{shop}digests').schedule('daily', { cron: '0 3 * * *' })
+    await db.close()
+    expect.match(
+      await outOf('queue'),
+      /^QUEUE +WAITING +DELAYED +ACTIVE +FAILED\nmail +1 +0 +0 +0\n\{shop\}digests +0 +1 /
+    )
+    expect.match(await outOf('queue mail waiting'), /\nhello[ -~]+ g +\S+Z +0 +\{"to":"ada"\}\n$/)
+    expect.match(await outOf('queue {shop}digests schedules'), /\ndaily +0 3 \* \* \* \(UTC\) +\S+T03:00:00Z/)
+    expect.equal(linesOf(await outOf('queue mail --json')), [
+      { name: 'mail', waiting: 1, delayed: 0, active: 0, failed: 0 }
+    ])
+    expect.is(await codeOf('queue mail done'), 2)
   })
 
   test('tell a missing key from a failed condition and from an impossible operation', async () => {
