@@ -175,6 +175,12 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     acceptance('queues/failover'),
     "100,000 of BullMQ's jobs while masters are killed, here and in Redis (needs redis-server)"
   ),
+  'queue-faults': row(
+    'rest',
+    20,
+    acceptance('queues/library-faults'),
+    'groups and a schedule of db.queue through kills, freezes, full disks and deploys (needs root)'
+  ),
   'long-commands': row(
     'rest',
     10,

@@ -79,6 +79,7 @@ jobs:
             packages: php-cli php-laravel-framework php-redis php-symfony-redis-messenger prometheus-redis-exporter redis-server ruby-sidekiq
           - name: queue-failover
             packages: redis-server
+          - name: queue-faults
           - name: long-commands
           - name: queue-backlog
           - name: redis-types
