@@ -1,17 +1,13 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import {
   checkAmount,
-  checkBoolean,
-  checkChoice,
   checkDatabase,
   checkFunction,
   checkInteger,
   checkKey,
   checkList,
-  checkNotUndefined,
   checkOptions,
   checkPair,
-  checkPrefix,
   invalidArgument,
   parseExpiry,
   parseRequestOptions,
@@ -19,16 +15,7 @@ import {
 } from './arguments.js'
 import { Atomic, parseSetExpiry, wasFound } from './atomic.js'
 import { TIMEOUT_MS_DEFAULT } from './backend.js'
-import type {
-  Backend,
-  Bound,
-  Check,
-  Member,
-  Operation,
-  OperationResult,
-  RequestOptions,
-  StoredEntry
-} from './backend.js'
+import type { Backend, Member, RequestOptions, StoredEntry } from './backend.js'
 import { bytesOf, compareBytes, identityOf, quoteKey } from './bytes.js'
 import type { Bytes } from './bytes.js'
 import { openCollection } from './collections/collection.js'
@@ -39,15 +26,18 @@ import { SortedSet } from './collections/sorted-set.js'
 import { runCommand } from './commands.js'
 import { BYTES, decodeTextKey, jsonEncoding, TEXT } from './encodings.js'
 import type { Schema } from './encodings.js'
-import { closedError, GoKeyDbError, isTemporary, messageOf, throwToCaller, unchangedError } from './errors.js'
+import { closedError, GoKeyDbError, isTemporary, throwToCaller, unchangedError } from './errors.js'
 import { BackendHandle } from './backend-handle.js'
+import { PAGE, PAGE_LIMIT_MAX, readPages } from './listing.js'
 import { acquire, lostError } from './lock.js'
 import type { Lock, LockOptions } from './lock.js'
 import { andThen, resolveAll } from './maybe-promise.js'
 import { cursorAfter, parseCursor } from './page-cursor.js'
 import { Queue } from './queues/queue.js'
+import { decodeValue, readKey, runInBatches, updateKey, writeForResult, writeKey } from './single-keys.js'
+import type { DELETE } from './single-keys.js'
 import { Subscription } from './subscription.js'
-import { conflictBackoffMs, linkSignals, nowMs, sleep, within } from './time.js'
+import { linkSignals, sleep } from './time.js'
 import type { Attempt } from './transactions/attempt.js'
 import { runTransaction } from './transactions/run-transaction.js'
 import { Transaction } from './transactions/transaction.js'
@@ -68,7 +58,7 @@ import type {
   WatchOptions,
   WriteOptions
 } from './types.js'
-import { resultLost, decodeEntry, fenceChecks, rejectLostFence, decodeSum, wrongType } from './view.js'
+import { decodeEntry, decodeSum } from './view.js'
 import type { View } from './view.js'
 import { Watch } from './watch.js'
 
@@ -77,18 +67,9 @@ const READ = [...CALL, 'consistency'] as const
 const WRITE = [...CALL, 'fence', 'ifAbsent', 'ifRevision'] as const
 const EXPIRY = ['ttl', 'expiresAt'] as const
 const EXPIRING_WRITE = [...WRITE, ...EXPIRY] as const
-const RANGE = [...READ, 'prefix', 'gt', 'gte', 'lt', 'lte', 'reverse', 'limit', 'onLost'] as const
-const LIST = [...RANGE, 'order'] as const
-const PAGE = [...RANGE, 'cursor'] as const
-const PAGE_LIMIT_MAX = 10_000
 
-/** The maximum number of keys in flight for `getMany`, `setMany` and `deleteMany`. */
-const BATCH_KEY_COUNT = 1000
 /** How often `watchMembers` polls, in ms. Gossip does not spread changes any faster. */
 const MEMBERS_POLL_MS = 500
-
-/** Return this from the callback of `update` to delete the key. */
-export const DELETE: unique symbol = Symbol.for('gokeydb.delete')
 
 /**
  * A key-value store, as `open` and `connect` return it. Every call rejects with a `GoKeyDbError` if it fails. Writes
@@ -177,13 +158,15 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * value. Both also apply to `getEntry`, `getMany` and `update`
    */
   get(key: KeyInput, options?: ReadOptions): Promise<Value | undefined> {
-    return this.#call(async () => this.#decodeValue(await this.#read(checkKey('key', key), parseReadOptions(options))))
+    return this.#call(async () =>
+      decodeValue(this.#view, await readKey(this.#view, checkKey('key', key), parseReadOptions(options)))
+    )
   }
 
   /** Returns `{ key, value, revision, expiresAt }`, or undefined if the key does not exist. */
   getEntry(key: KeyInput, options?: ReadOptions): Promise<Entry<Value, Key> | undefined> {
     return this.#call(async () => {
-      const found = await this.#read(checkKey('key', key), parseReadOptions(options))
+      const found = await readKey(this.#view, checkKey('key', key), parseReadOptions(options))
       return found && decodeEntry(this.#view, found)
     })
   }
@@ -195,7 +178,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   getMany(keys: Iterable<KeyInput>, options?: ReadOptions): Promise<Array<Value | undefined>> {
     return this.#call(() => {
       const checked = parseReadOptions(options)
-      return runInBatches(checkKeys(keys), false, async (key) => this.#decodeValue(await this.#read(key, checked)))
+      return runInBatches(checkKeys(keys), false, async (key) =>
+        decodeValue(this.#view, await readKey(this.#view, key, checked))
+      )
     })
   }
 
@@ -229,7 +214,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
         value: encoded instanceof Promise ? await encoded : encoded,
         expiry
       } as const
-      return { revision: (await this.#write(operation, given)).revision }
+      return { revision: (await writeKey(this.#view, operation, given)).revision }
     })
   }
 
@@ -251,7 +236,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       })
       const lastOfEach = new Map((await resolveAll(pairs)).map((pair) => [identityOf(pair.key), pair]))
       await runInBatches([...lastOfEach.values()], true, ({ key, value }) =>
-        this.#write({ op: 'set', key, value, expiry }, given)
+        writeKey(this.#view, { op: 'set', key, value, expiry }, given)
       )
     })
   }
@@ -259,7 +244,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   /** Deletes a key. @returns whether it existed */
   delete(key: KeyInput, options?: WriteOptions): Promise<boolean> {
     return this.#call(async () => {
-      const result = await this.#writeForResult(
+      const result = await writeForResult(
+        this.#view,
         { op: 'delete', key: checkKey('key', key) },
         checkOptions(options, WRITE)
       )
@@ -272,7 +258,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     return this.#call(async () => {
       const given = checkOptions(options, CALL)
       const results = await runInBatches(checkKeys(keys), true, (key) =>
-        this.#writeForResult({ op: 'delete', key }, given)
+        writeForResult(this.#view, { op: 'delete', key }, given)
       )
       return results.filter(({ deleted }) => deleted).length
     })
@@ -298,7 +284,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
         by: checkAmount(by),
         expiry: parseExpiry(given)
       } as const
-      const result = await this.#writeForResult(operation, given).catch((error: unknown) => {
+      const result = await writeForResult(this.#view, operation, given).catch((error: unknown) => {
         if (!(error instanceof GoKeyDbError) || error.code !== 'operation_invalid') throw error
         const reason = error.message.replace(/^operation \d+ is impossible: /, '')
         throw unchangedError(error.code, `cannot add to ${quoteKey(operation.key)}: ${reason}`)
@@ -311,14 +297,16 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   expire(key: KeyInput, ttl: number, options?: WriteOptions): Promise<boolean> {
     return this.#call(async () => {
       const operation = { op: 'expire', key: checkKey('key', key), expiry: parseTtl('ttl', ttl) } as const
-      return wasFound(await this.#writeForResult(operation, checkOptions(options, WRITE)))
+      return wasFound(await writeForResult(this.#view, operation, checkOptions(options, WRITE)))
     })
   }
 
   /** Removes a key's expiry. The key keeps its revision. @returns whether the key exists */
   persist(key: KeyInput, options?: WriteOptions): Promise<boolean> {
     return this.#call(async () =>
-      wasFound(await this.#writeForResult({ op: 'persist', key: checkKey('key', key) }, checkOptions(options, WRITE)))
+      wasFound(
+        await writeForResult(this.#view, { op: 'persist', key: checkKey('key', key) }, checkOptions(options, WRITE))
+      )
     )
   }
 
@@ -344,7 +332,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       const { signal, timeoutMs = handle.backend.timeoutMs ?? TIMEOUT_MS_DEFAULT } = parseRequestOptions(given)
       const updated = handle
         .updates()
-        .enqueue({ database, keys: [checked], timeoutMs, signal }, () => this.#update(checked, change, given))
+        .enqueue({ database, keys: [checked], timeoutMs, signal }, () => updateKey(this.#view, checked, change, given))
       return updated as Promise<Next extends typeof DELETE ? undefined : Value>
     })
   }
@@ -436,13 +424,14 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * exists throughout comes exactly once, also while nodes fail. Collections and queues are skipped.
    */
   async *list(options?: ListOptions): AsyncGenerator<Entry<Value, Key>, void> {
-    for await (const page of this.#pages(options, true))
+    for await (const page of readPages(this.#view, options, true))
       for (const stored of page) yield await decodeEntry(this.#view, stored)
   }
 
   /** Like `list`, but only the keys, including those of collections and queues. */
   async *keys(options?: ListOptions): AsyncGenerator<Key, void> {
-    for await (const page of this.#pages(options, false)) for (const { key } of page) yield this.#view.decodeKey(key)
+    for await (const page of readPages(this.#view, options, false))
+      for (const { key } of page) yield this.#view.decodeKey(key)
   }
 
   /**
@@ -455,7 +444,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       checkInteger('options.limit', limit, 1, PAGE_LIMIT_MAX)
       const found: StoredEntry[] = []
       // One more key shows whether another page follows.
-      for await (const part of this.#pages({ ...range, limit: limit + 1 }, true, parseCursor(cursor)))
+      for await (const part of readPages(this.#view, { ...range, limit: limit + 1 }, true, parseCursor(cursor)))
         found.push(...part)
       const entries: Array<Entry<Value, Key>> = []
       for (const stored of found.slice(0, limit)) entries.push(await decodeEntry(this.#view, stored))
@@ -477,7 +466,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
         return await handle.request(checked, 'unchanged', () => handle.backend.count(database, checked))
       let count = 0
       const prefix = checkKey('options.prefix', given.prefix)
-      for await (const page of this.#pages({ ...given, prefix, order: 'any' }, false)) count += page.length
+      for await (const page of readPages(this.#view, { ...given, prefix, order: 'any' }, false)) count += page.length
       return count
     })
   }
@@ -635,127 +624,6 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   #call<Result>(body: () => Promise<Result>): Promise<Result> {
     return this.#view.handle.call(body)
   }
-
-  async #read(key: Bytes, options: RequestOptions): Promise<StoredEntry | undefined> {
-    const { handle, database } = this.#view
-    const response = await handle.transact({ database, checks: [], operations: [{ op: 'get', key }] }, options)
-    const result = response.kind === 'committed' ? response.results?.[0] : undefined
-    if (result === undefined) throw unchangedError('unexpected_response', 'the response to a read has no result')
-    const { value, type, revision, expiresAtMs } = result
-    return revision === undefined ? undefined : { key, value, type, revision, expiresAtMs }
-  }
-
-  #decodeValue(found: StoredEntry | undefined): Value | Promise<Value> | undefined {
-    if (found?.type !== undefined) throw wrongType(found.key, found.type)
-    return found && this.#view.encoding.decode(found.value ?? '', found.key)
-  }
-
-  async #write(
-    operation: Operation,
-    given: WriteOptions
-  ): Promise<{ readonly revision: number; readonly results: readonly OperationResult[] | undefined }> {
-    const { handle, database } = this.#view
-    const { key } = operation
-    const fences = fenceChecks(database, given)
-    const checks: Check[] = [...fences]
-    checkNotUndefined(given, 'ifAbsent', 'give true or false')
-    checkNotUndefined(given, 'ifRevision', 'give a revision, or 0 if the key must not exist: entry?.revision ?? 0')
-    if (checkBoolean('options.ifAbsent', given.ifAbsent)) checks.push({ key, absent: true })
-    if (given.ifRevision !== undefined)
-      checks.push({ key, revision: checkInteger('options.ifRevision', given.ifRevision, 0) })
-    const response = await handle.transact({ database, checks, operations: [operation] }, parseRequestOptions(given))
-    if (response.kind === 'committed') return response
-    rejectLostFence(fences, response)
-    const state = response.revision === 0 ? 'does not exist' : `is at revision ${response.revision}`
-    throw unchangedError(
-      'condition_failed',
-      `the condition does not hold: ${quoteKey(key)} ${state}; nothing was changed`
-    )
-  }
-
-  async #writeForResult(operation: Operation, given: WriteOptions): Promise<OperationResult> {
-    const result = (await this.#write(operation, given)).results?.[0]
-    if (result === undefined) throw resultLost()
-    return result
-  }
-
-  async #update(
-    key: Bytes,
-    change: (value: Value | undefined) => unknown,
-    given: FenceOptions & SetExpiryOptions
-  ): Promise<Value | undefined> {
-    const { encoding, handle } = this.#view
-    const { signal, timeout } = given
-    const options = parseRequestOptions(given)
-    const expiry = parseSetExpiry(given) ?? 'keep'
-    const { timeoutMs = handle.backend.timeoutMs ?? TIMEOUT_MS_DEFAULT } = options
-    const endMs = nowMs() + timeoutMs
-    for (let conflicts = 1; ; conflicts++) {
-      const found = await this.#read(key, options)
-      // Once the database is closing, `change` gets a timeout to avoid a deadlock: `close` waits for this call, and
-      // `change` may be waiting for `close`.
-      const next = await within(change(await this.#decodeValue(found)), timeoutMs, closedError, handle.closing)
-      if (next === undefined)
-        throw invalidArgument('change', 'returned undefined; return the new value, or DELETE to delete the key')
-      const value = next === DELETE ? undefined : await encoding.encode('the result of change', next, found?.value)
-      const result = value === undefined ? undefined : await encoding.decode(value, key)
-      try {
-        await this.#write(value === undefined ? { op: 'delete', key } : { op: 'set', key, value, expiry }, {
-          ...('fence' in given && { fence: given.fence }),
-          signal,
-          timeout,
-          ifRevision: found?.revision ?? 0
-        })
-        return result
-      } catch (error) {
-        if (!(error instanceof GoKeyDbError) || error.code !== 'condition_failed') throw error
-        if (nowMs() > endMs)
-          throw unchangedError(
-            'contended',
-            `others wrote ${quoteKey(key)} during each of ${conflicts} attempts; nothing was changed. Use incr or a lock for a key that is this busy`,
-            error
-          )
-      }
-      await sleep(conflictBackoffMs(conflicts), options.signal)
-    }
-  }
-
-  /** @param after a key at which an earlier page ended */
-  #pages(
-    options: ListOptions | undefined,
-    withValues: boolean,
-    after?: Bytes
-  ): AsyncGenerator<readonly StoredEntry[], void> {
-    const { handle, database } = this.#view
-    const given = checkOptions(options, LIST)
-    const reverse = checkBoolean('options.reverse', given.reverse)
-    let [lower, upper] = [parseBound(given, 'gte', 'gt'), parseBound(given, 'lte', 'lt')]
-    if (after !== undefined && reverse && (upper === undefined || compareBytes(after, upper.key) <= 0))
-      upper = { key: after, isIncluded: false }
-    if (after !== undefined && !reverse && (lower === undefined || compareBytes(after, lower.key) >= 0))
-      lower = { key: after, isIncluded: false }
-    const limit =
-      given.limit === undefined || given.limit === Infinity ? Infinity : checkInteger('options.limit', given.limit, 0)
-    if (given.onLost !== undefined) checkFunction('options.onLost', given.onLost)
-    return handle.pages(
-      {
-        database,
-        prefix: given.prefix === undefined ? undefined : checkPrefix('options.prefix', given.prefix),
-        lower,
-        upper,
-        reverse,
-        order: checkChoice('options.order', given.order, ['bytes', 'any']) ?? 'bytes',
-        withValues,
-        skipsCollections: withValues,
-        // An empty range gets limit 0, because a node rejects swapped bounds, and over HTTP an empty upper bound means
-        // unbounded.
-        limit:
-          upper !== undefined && (upper.key.length === 0 || compareBytes(lower?.key ?? '', upper.key) > 0) ? 0 : limit
-      },
-      parseRequestOptions(given),
-      given.onLost
-    )
-  }
 }
 
 /** Database 0 of a store, with text for keys and values. */
@@ -767,41 +635,3 @@ const parseReadOptions = (options: ReadOptions | undefined): RequestOptions =>
 
 const checkKeys = (keys: Iterable<KeyInput>): Bytes[] =>
   checkList('keys', keys).map((key, index) => checkKey(`keys[${index}]`, key))
-
-function parseBound(given: ListOptions, included: 'gte' | 'lte', excluded: 'gt' | 'lt'): Bound | undefined {
-  if (given[included] !== undefined && given[excluded] !== undefined)
-    throw invalidArgument(`options.${included}`, `and options.${excluded} exclude each other`)
-  const name = given[included] === undefined ? excluded : included
-  return given[name] === undefined
-    ? undefined
-    : { key: checkPrefix(`options.${name}`, given[name]), isIncluded: name === included }
-}
-
-/**
- * Calls `call` for each item, in batches. Rejects only after all started calls have settled, so that the error's
- * outcome is accurate.
- */
-async function runInBatches<Item, Result>(
-  items: readonly Item[],
-  isWriting: boolean,
-  call: (item: Item) => Promise<Result>
-): Promise<Result[]> {
-  const results: Result[] = []
-  for (let at = 0; at < items.length; at += BATCH_KEY_COUNT) {
-    const errors: unknown[] = []
-    for (const settled of await Promise.allSettled(items.slice(at, at + BATCH_KEY_COUNT).map(call))) {
-      if (settled.status === 'fulfilled') results.push(settled.value)
-      else errors.push(settled.reason)
-    }
-    if (errors.length === 0) continue
-    const [error] = errors
-    const isUnchanged =
-      results.length === 0 && errors.every((each) => each instanceof GoKeyDbError && each.outcome === 'unchanged')
-    if (!isWriting || isUnchanged || !(error instanceof GoKeyDbError)) throw error
-    throw new GoKeyDbError(
-      `${results.length} of ${items.length} keys are known to be written. Another failed: ${messageOf(error)}`,
-      { code: error.code, outcome: 'unknown', cause: error }
-    )
-  }
-  return results
-}

@@ -1,7 +1,8 @@
 /** What `gokeydb` and `gokeydb/client` both export. */
 export type { Atomic } from './atomic.js'
 export type { Member } from './backend.js'
-export { Database, DELETE } from './database.js'
+export { Database } from './database.js'
+export { DELETE } from './single-keys.js'
 export type { Schema, SchemaResult } from './encodings.js'
 export { GoKeyDbError } from './errors.js'
 export type { ErrorCode, Outcome } from './errors.js'
