@@ -10,6 +10,7 @@ import { JobQueueModel } from './model.js'
 const QUEUE = 'queue:{q}:'
 const LEASE_MS = 400
 const TIMEOUT_MS = 500
+const PENDING_COUNT_MAX = 30
 /** How long a healed cluster may take to run all jobs, in virtual ms. */
 const SETTLE_MS = 120_000
 /** The ways in which a run ends, in the proportions of this list. */
@@ -56,7 +57,10 @@ export class JobQueueRun {
   start(operationsPerSecond: number): () => void {
     const next = (): void => {
       if (this.#isCalm || operationsPerSecond === 0) return
-      if (this.#pendingCount < 30) this.#random.chance(1, 2) ? this.#produce() : this.#claim()
+      if (this.#pendingCount < PENDING_COUNT_MAX) {
+        if (this.#random.chance(1, 2)) this.#produce()
+        else this.#claim()
+      }
       this.#world.events.after(this.#random.below(Math.ceil(2_000_000 / operationsPerSecond)), next)
     }
     next()
@@ -123,6 +127,7 @@ export class JobQueueRun {
       random.pick(['', 'g', 'h']),
       hasId ? id : '',
       random.pick(['keep', 'replace', 'debounce']),
+      '',
       ...[random.pick([0, 0, 0, 200]), random.pick([1, 2, 3]), random.pick([0, 50])].map(String),
       ...uids.flatMap((uid) => [uid, uid])
     ])

@@ -136,11 +136,17 @@ export class JobQueueModel {
   #addWith(
     group: string | undefined,
     id: string | undefined,
-    [mode, delay, attempts, backoff, ...pairs]: Words
+    [mode, , delay, attempts, backoff, ...pairs]: Words
   ): Reply {
     const last = this.#inState('queued', 'running', 'expired').findLast((job) => id !== undefined && job.id === id)
     const old = last?.state === 'queued' && last.failures === 0 ? last : undefined
     if (old !== undefined && mode === 'keep') return 'kept'
+    if (old !== undefined && old.group === group) {
+      const due = mode === 'replace' ? {} : { at: this.#timeMs + Number(delay), spread: 0 }
+      const fresh = { uid: pairs[0], addedAt: this.#timeMs, expiredTokens: [] }
+      Object.assign(old, due, fresh, { attempts: Number(attempts), backoff: Number(backoff) })
+      return 'replaced'
+    }
     if (old !== undefined) this.#delete(old)
     const at = old !== undefined && mode === 'replace' ? old.at : this.#timeMs + Number(delay)
     for (const uid of pairs.filter((_, index) => index % 2 === 0)) {
@@ -198,7 +204,7 @@ export class JobQueueModel {
 
   /** @returns the reply, with the store's choices where a random delay allows several */
   #claim([token, lease, count]: Words, told: Reply): Reply {
-    const [waitMs = null, rows = []] = told as [number, Array<[uid: string, data: string, failures: number]>]
+    const [waitMs, rows] = told as [number, Array<[uid: string, data: string, failures: number]>]
     const byTime = (left: Job, right: Job): number => left.at - right.at || (left.uid < right.uid ? -1 : 1)
     for (const job of this.#inState('running', 'expired').sort(byTime))
       if (job.at <= this.#timeMs) this.#expire(job, Number(lease))

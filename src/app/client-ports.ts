@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream'
 import type { Logger, PeerId, Signatures } from '../base/index.js'
 import type { StartSettings } from '../cli/index.js'
 import type { LabRelay } from '../client/lab/index.js'
@@ -57,8 +58,9 @@ export interface ClientPorts {
   readonly redisUrl: string | undefined
   /** Like `url`, for the port of Redis Cluster clients. Absent if there is none. */
   readonly clusterPortUrl?: string | undefined
-  /** What the node asks of its clients' connections. Absent without ports. */
-  readonly forNode?: Pick<NodePorts, 'namedClients' | 'killClients' | 'onWatchUpdate' | 'recentLimitErrorCount'>
+  /** What the node asks of its clients' connections. */
+  readonly forNode: Pick<NodePorts, 'namedClients' | 'killClients' | 'onWatchUpdate' | 'recentLimitErrorCount'>
+  readonly openHttpConnection: () => Duplex
   /** Makes clients reconnect to other nodes. */
   drain(): void
   /**
@@ -68,14 +70,6 @@ export interface ClientPorts {
   beginStop(): void
   /** Serves the requests that clients have already sent, and closes the ports. */
   stop(): Promise<unknown>
-}
-
-const NO_PORTS: ClientPorts = {
-  url: '',
-  redisUrl: undefined,
-  drain: () => {},
-  beginStop: () => {},
-  stop: () => Promise.resolve()
 }
 
 /**
@@ -89,7 +83,6 @@ export async function openClientPorts(
   undo: Undo
 ): Promise<ClientPorts> {
   const hasHttpPort = settings.hasNoHttpPort !== true
-  if (!hasHttpPort && (settings.redisPort ?? settings.redisClusterPort) === undefined) return NO_PORTS
   const gate = new Authenticator(api, log, {
     trusts: trustedBy(settings),
     timeMs: oncePerMs(timeMs),
@@ -152,6 +145,7 @@ export async function openClientPorts(
       onWatchUpdate: (body) => http.onWatchUpdate(body),
       recentLimitErrorCount: () => redis.counts.limitErrors.countRecent(performance.now())
     },
+    openHttpConnection: () => http.connect(),
     drain: () => {
       isDraining = true
       http.drainFor(CLOSE_CONNECTIONS_MS)

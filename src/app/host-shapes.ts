@@ -20,6 +20,7 @@ import type {
 } from '../ports/index.js'
 import { buildCommandRequest, decodeCommandResponse } from '../server/commands/index.js'
 import { toMember } from '../client/database/index.js'
+import { sendInProcess } from './in-process-http.js'
 import type { RunningNode } from './start-node.js'
 
 /**
@@ -98,6 +99,11 @@ export function callNode(
       return
     case 'leave':
       void node.leave().then((error) => (error === undefined ? callback(undefined) : fail(error)))
+      return
+    case 'http':
+      sendInProcess(node.openHttpConnection(), call.request).then(callback, (error: unknown) =>
+        fail({ code: 'not_ready', reason: String(error) })
+      )
       return
     case 'failureTolerance':
       callback(api.status()?.failureTolerance)

@@ -66,6 +66,8 @@ export interface RunningNode {
   readonly http: string
   readonly redisUrl: string | undefined
   readonly multiaddrs: readonly Multiaddr[]
+  /** Opens a connection to the node's HTTP server as an administrator, also without a port. */
+  readonly openHttpConnection: ClientPorts['openHttpConnection']
   /** Reports the node as not ready, and tells the cluster that it will stop. It serves all requests until it does. */
   prepareStop(): void
   /** Like `prepareStop`, and also makes clients reconnect to other nodes. */
@@ -260,6 +262,7 @@ async function open(
     http: clients.url,
     redisUrl: clients.redisUrl,
     multiaddrs: transport.multiaddrs(),
+    openHttpConnection: clients.openHttpConnection,
     setCut: (isCut) => isolator?.setIsolated(isCut),
     setTestTime: (timeMs) => {
       clock.testTimeMs = timeMs

@@ -42,8 +42,16 @@ export type Call =
   | { readonly method: 'count'; readonly database: number }
   | { readonly method: 'publish'; readonly messages: readonly Message[] }
   | { readonly method: 'members' | 'failureTolerance' | 'leave' }
+  | { readonly method: 'http'; readonly request: { readonly method: string; readonly path: string } }
   | { readonly method: 'setCut'; readonly isCut: boolean }
   | { readonly method: 'setTestTime'; readonly timeMs: number }
+
+/** The result of the call `http`. */
+export interface HttpResult {
+  readonly status: number
+  readonly headers: Record<string, string>
+  readonly body: Uint8Array<ArrayBuffer>
+}
 
 /** A `GoKeyDbError` as plain data, because a structured clone of the error would lose its fields. */
 export interface Failure {

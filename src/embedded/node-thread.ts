@@ -1,11 +1,10 @@
-import { existsSync } from 'node:fs'
-import { Worker } from 'node:worker_threads'
-import type { WorkerOptions } from 'node:worker_threads'
+import type { Worker } from 'node:worker_threads'
 import {
   abortError,
   after,
   closedError,
   GoKeyDbError,
+  linkSignals,
   messageOf,
   onAbort,
   sendProgram,
@@ -30,12 +29,13 @@ import type {
   TransactionResponse,
   WatchRequest
 } from '../client/database/index.js'
-import { validateRuntime } from '../runtime/validate-runtime.js'
-import { findWorkerFlags } from '../runtime/yarn-pnp.js'
+import { NodePool } from '../client/http/index.js'
+import { backUpInThread } from './backup-thread.js'
+import { FILES_MISSING, startWorker } from './start-worker.js'
 import { WorkerCallQueue } from './worker-call-queue.js'
 import { createRunningFlag, stopOnHostExit } from './host-exit.js'
 import { createBatcher } from './messages.js'
-import type { Call, Command, Failure, Notice, ThreadData } from './messages.js'
+import type { Call, Command, Failure, HttpResult, Notice } from './messages.js'
 import { checkOpenOptions } from './options.js'
 import { follow } from './test-clock.js'
 import type { TestClock } from './test-clock.js'
@@ -46,11 +46,6 @@ import type { CheckedOptions, Logger, OpenOptions } from './options.js'
  * add up to 9 s, without a handover, which is cut short: the node has not served, and its directory is kept.
  */
 const ABORT_TIMEOUT_MS = 10_000
-
-const FILES_MISSING =
-  'the files of the node are missing, probably because gokeydb was bundled into the application; mark it as external ' +
-  "(Next.js: serverExternalPackages: ['gokeydb']; webpack: externals; Vite: ssr.external; esbuild: --external:gokeydb), " +
-  'and install it where the application runs'
 
 /** The unread events of one watch or subscription. Credit-based flow control bounds their size. */
 interface Inbox {
@@ -81,47 +76,12 @@ export async function startCheckedThread(
     testTimeMs: clock?.now(),
     runningFlag: createRunningFlag()
   }
-  const worker = newWorker(data, resourceLimits)
+  const worker = startWorker('worker', data, resourceLimits)
   stopOnHostExit(worker, data.runningFlag)
   const thread = new NodeThread(worker, logger)
   await thread.start(timeoutMs, signal)
   if (clock !== undefined) await thread.followClock(clock)
   return thread
-}
-
-/**
- * Locates the worker's script. Prefers the bundle, as in `src/main.ts`. In an application's CommonJS bundle,
- * `import.meta` has no `url`. Bundlers would rewrite `new URL(path, import.meta.url)`, but leave `URL.parse` alone.
- */
-function workerFile(): URL {
-  for (const path of ['../../bundle/worker.js', '../app/worker.js']) {
-    const file = URL.parse(path, import.meta.url)
-    if (file?.protocol === 'file:' && existsSync(file)) return file
-  }
-  throw unchangedError('open_failed', FILES_MISSING)
-}
-
-function newWorker(workerData: ThreadData, resourceLimits: Readonly<Record<string, number>>): Worker {
-  const error = validateRuntime()
-  if (error !== undefined) throw unchangedError('open_failed', error)
-  const file = workerFile()
-  try {
-    // The worker does not inherit the application's Node.js flags and NODE_OPTIONS: `--input-type` would prevent it
-    // from starting, and loaders would slow it down. Its stdout and stderr are not piped to the application's.
-    const options: WorkerOptions = {
-      name: 'gokeydb',
-      workerData,
-      resourceLimits,
-      execArgv: findWorkerFlags(),
-      env: {},
-      stdout: true,
-      stderr: true
-    }
-    // For `new Worker(file)`, Turbopack would bundle every file of this folder, and fail.
-    return Reflect.construct(Worker, [file, options])
-  } catch (error) {
-    throw unchangedError('open_failed', `no worker thread can be started: ${messageOf(error)}`, error)
-  }
 }
 
 const errorOf = (failure: Failure): GoKeyDbError => new GoKeyDbError(failure.message, failure)
@@ -132,6 +92,23 @@ export class NodeThread implements Backend {
   onClockAdvance: Backend['onClockAdvance']
   /** Resolves when the thread has ended, for any reason. */
   readonly exited: Promise<void>
+  readonly ended: Promise<GoKeyDbError>
+  readonly nodes = {
+    request: async (...[request, options]: Parameters<NodePool['request']>): ReturnType<NodePool['request']> => {
+      const ended = linkSignals(options?.signal, this.#exiting.signal)
+      try {
+        return await this.#pool.request(request, { ...options, signal: ended.signal })
+      } catch (error) {
+        throw this.#exiting.signal.aborted ? this.#exiting.signal.reason : error
+      } finally {
+        ended.abort()
+      }
+    }
+  }
+  readonly backUp = backUpInThread(this.nodes)
+  /** Aborts when the thread has ended, so that `#pool` stops retrying. */
+  readonly #exiting = new AbortController()
+  readonly #pool = new NodePool({ urls: ['http://localhost'], fetch: (url, init) => this.#fetch(url, init) })
   readonly #worker: Worker
   readonly #logger: Logger | undefined
   readonly #send: (command: Command) => void
@@ -165,12 +142,14 @@ export class NodeThread implements Backend {
     this.exited = new Promise((resolve) => {
       worker.once('exit', () => {
         const error = (this.#end ??= this.#isClosing ? closedError() : this.#crash('its thread has ended'))
+        this.#exiting.abort(error)
         this.#calls.failAll(error)
         for (const id of this.#streams.keys()) this.#endStream(id, error)
         if (error.code === 'crashed') this.#log('error', error.message, {})
         resolve()
       })
     })
+    this.ended = this.exited.then(() => this.#end!)
   }
 
   /** Whether the thread is stopping or has ended. */
@@ -323,6 +302,14 @@ export class NodeThread implements Backend {
     }
     void this.exited.then(follow(clock, advance))
     await setTime(clock.now())
+  }
+
+  /** Passes a request without a body to the node's HTTP server, which needs no port for that. */
+  async #fetch(url: string, { method = 'GET', signal }: RequestInit): Promise<Response> {
+    const { pathname, search } = new URL(url)
+    const call = { method: 'http', request: { method, path: pathname + search } } as const
+    const { body, ...rest } = await this.#call<HttpResult>(call, { signal: signal ?? undefined })
+    return new Response(body.length === 0 ? null : body, rest)
   }
 
   #call<Result>(call: Call, options: RequestOptions): Promise<Result> {

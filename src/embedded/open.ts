@@ -1,5 +1,8 @@
 import { createDatabase, throwToCaller } from '../client/database/index.js'
 import type { Database } from '../client/database/index.js'
+import { connectBackend } from '../client/http/index.js'
+import type { ConnectOptions } from '../client/http/index.js'
+import { backUpInThread } from './backup-thread.js'
 import { checkOpenOptions } from './options.js'
 import type { OpenOptions } from './options.js'
 import { acquireNode } from './shared-nodes.js'
@@ -26,3 +29,12 @@ import { acquireNode } from './shared-nodes.js'
  */
 export const open = async (options?: OpenOptions): Promise<Database> =>
   createDatabase(await acquireNode(checkOpenOptions(options)).catch(throwToCaller))
+
+/** Like `connect` of `gokeydb/client`. Its database can also `backup`. */
+export async function connect(
+  urls: string | URL | ReadonlyArray<string | URL>,
+  options?: ConnectOptions
+): Promise<Database> {
+  const backend = await connectBackend(urls, options)
+  return createDatabase(Object.assign(backend, { backUp: backUpInThread(backend.nodes) }))
+}

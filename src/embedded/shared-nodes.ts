@@ -80,6 +80,9 @@ async function startSharedNode(directory: string, options: CheckedOptions): Prom
     activeCount++
     return {
       addresses: thread.addresses,
+      nodes: thread.nodes,
+      ended: thread.ended,
+      backUp: thread.backUp,
       transact: thread.transact.bind(thread),
       run: thread.run.bind(thread),
       scan: thread.scan.bind(thread),

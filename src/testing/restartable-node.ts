@@ -34,10 +34,16 @@ export class RestartableNode implements Backend {
     return this.#thread.addresses
   }
 
+  get ended(): NodeThread['ended'] {
+    return this.#thread.ended
+  }
+
   get state(): 'running' | 'cut' | 'killed' {
     return this.#state
   }
 
+  readonly nodes: Backend['nodes'] = { request: (...given) => this.#thread.nodes.request(...given) }
+  readonly backUp: NodeThread['backUp'] = (...given) => this.#thread.backUp(...given)
   readonly transact: Backend['transact'] = (...given) => this.#thread.transact(...given)
   readonly run: Backend['run'] = (...given) => this.#thread.run(...given)
   readonly scan: Backend['scan'] = (...given) => this.#thread.scan(...given)

@@ -32,6 +32,7 @@ const WITHOUT_ADDRESS = [
   'watch',
   'publish c m',
   'subscribe c',
+  'queue',
   'batch',
   'lock k -- ls',
   'backup f',

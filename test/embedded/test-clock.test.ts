@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { open, TestClock } from '../../src/embedded/index.js'
-import { gate } from '../client/database/check.js'
+import { eventually, gate } from '../client/database/check.js'
 import { expect, suite } from '../harness.js'
 
 const START_MS = 1_000_000_000_000
@@ -74,6 +74,24 @@ suite('TestClock', ({ test }) => {
     await second.opened
     await right.close()
     await clock.advance(1)
+  })
+
+  test('a nightly schedule runs each night, also after a failed one, and an advance takes no lease', async () => {
+    const [clock, nights] = [new TestClock(0), [] as number[]]
+    const db = await open({ clock })
+    const queue = db.queue('nightly')
+    await queue.schedule('digest', { cron: '0 0 * * *', attempts: 1 })
+    queue.work(
+      async ({ scheduledAt }) => {
+        if (nights.push(scheduledAt! / 86_400_000) < 3) await clock.advance(86_400_000)
+        if (nights.length === 1) throw new Error('the mail server is down')
+      },
+      { concurrency: 2, onError() {} }
+    )
+    await clock.advance(86_400_000)
+    await eventually(async () => (await queue.schedules())[0]?.nextAt === 4 * 86_400_000)
+    expect.equal([nights, (await queue.counts()).failed], [[1, 2, 3], 1])
+    await db.close()
   })
 
   test('a directory, another kind of clock and a step back are rejected', async () => {

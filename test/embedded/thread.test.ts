@@ -42,8 +42,10 @@ suite('a node in a thread', ({ test }) => {
     const watched = rejects(db.watch()[Symbol.asyncIterator]().next(), 'crashed')
     await db.count()
     const written = rejects(db.set('a', '1'), 'crashed', /may or may not/, 'unknown')
-    await thread.kill()
+    const killed = thread.kill()
+    await Promise.all([rejects(db.metrics({ timeout: 300_000 }), 'crashed'), killed])
     await Promise.all([watched, written, rejects(db.set('a', '2'), 'crashed')])
+    expect.equal([(await db.closed)?.code, (await db.health()).findings[0]?.code], ['crashed', 'crashed'])
     await db.close()
   })
 

@@ -34,7 +34,7 @@ const WRITES = [
   `QUEUE.FAIL ${QUEUE} failed worker bounced`,
   `QUEUE.ADD ${QUEUE} 0 5 1000 waiting {"n":3}`,
   `QUEUE.ADD ${QUEUE} 86400000 5 1000 delayed {"n":4}`,
-  `QUEUE.ADDWITH ${QUEUE} group id KEEP 86400000 5 1000 grouped {"n":5}`,
+  `QUEUE.ADDWITH ${QUEUE} group id KEEP {} 86400000 5 1000 grouped {"n":5}`,
   `QUEUE.SCHEDULE ${QUEUE} yearly @yearly UTC SKIP 5 1000 {"n":6}`,
   ...['SELECT 7', 'SET cleared x', 'FLUSHDB', 'SET kept y', 'SELECT 0']
 ]

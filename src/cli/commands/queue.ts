@@ -19,15 +19,19 @@ export const queueCommand = defineDataCommand({
   details: `Without NAME, it counts the jobs of each queue of db.queue() that has any. With STATE, it lists the
 jobs that are waiting, delayed, active or failed, or with "schedules" the queue's schedules.
   gokeydb queue mail failed`,
-  flags: { json: { help: 'prints a line of JSON for each row' } },
+  flags: {
+    prefix: { value: 'TEXT', help: 'shows the queues of the view db.prefix(TEXT)' },
+    json: { help: 'prints a line of JSON for each row' }
+  },
   wordCountMax: 2,
   parse(args) {
     const [name, word] = args.words
     const view = VIEWS.find((each) => each === word)
     if (word !== undefined && view === undefined) args.reject(word, `is not one of ${VIEWS.join(', ')}; ${args.usage}`)
-    return { name, view }
+    return { name, view, prefix: args.texts('prefix')[0] }
   },
-  run({ name, view }, session) {
+  run({ name, view, prefix }, given) {
+    const session = prefix === undefined ? given : { ...given, db: given.db.prefix(prefix) }
     if (name === undefined || view === undefined) return printCounts(session, name)
     const queue = session.db.queue(name)
     return view === 'schedules' ? printSchedules(session, queue) : printJobs(session, queue, view)
@@ -50,7 +54,7 @@ async function printRows<Row>(
 
 /** There is no registry of queues, but each one with a job has the key `jobs`. */
 async function* findNames({ db }: Session): AsyncGenerator<string> {
-  for await (const key of db.bytes().keys({ prefix: 'queue:' })) {
+  for await (const key of db.byteKeys().keys({ prefix: 'queue:' })) {
     const name = /^queue:([^{]*\{[^}]+\}.*):jobs$/s.exec(Buffer.from(key).toString())?.[1]
     if (name !== undefined) yield name.replace(/^\{([^{}]+)\}$/, '$1')
   }

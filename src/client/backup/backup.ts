@@ -37,6 +37,8 @@ export interface BackupRequest {
   readonly skipLost?: boolean
   /** Whether the backup may replace a much larger file. By default it fails. */
   readonly force?: boolean
+  /** Whether a failed backup leaves its partial file for `resume`. Default: true. */
+  readonly keepsPartial?: boolean
 }
 
 export interface BackupResult {
@@ -95,7 +97,7 @@ export const incompleteRestoreError = (): BackupError =>
 export async function backUp(
   cluster: Cluster,
   files: BackupFileManager,
-  { to, bases, resume, skipLost = false, force = false }: BackupRequest,
+  { to, bases, resume, skipLost = false, force = false, keepsPartial = true }: BackupRequest,
   observer: ProgressObserver
 ): Promise<BackupResult> {
   const chain = await openChain(files, bases, observer)
@@ -115,7 +117,7 @@ export async function backUp(
     ...(base && { base: { checksum: base.checksum, file: basename(base.path ?? base.name) } })
   }
   const job = { cluster, observer, chain, header, surveyed, skipLost }
-  if (typeof to === 'string') return await toFile(job, files, to, { resume, force })
+  if (typeof to === 'string') return await toFile(job, files, to, { resume, force, keepsPartial })
   try {
     return await write(job, new BackupWriter(await files.temporary(), to), NOTHING)
   } catch (cause) {
@@ -127,7 +129,7 @@ async function toFile(
   job: Job,
   files: BackupFileManager,
   path: string,
-  { resume, force }: { readonly resume: boolean; readonly force: boolean }
+  { resume, force, keepsPartial }: Required<Pick<BackupRequest, 'resume' | 'force' | 'keepsPartial'>>
 ): Promise<BackupResult> {
   const target = await resolveTarget(path)
   for (const { file, name } of job.chain) {
@@ -154,7 +156,7 @@ async function toFile(
     await publish(file, target)
     if (backup.isResumed) job.observer.note(resumedWarning(path))
   } catch (cause) {
-    if (cause instanceof MuchSmallerError) {
+    if (cause instanceof MuchSmallerError || !keepsPartial) {
       await discard(file, target) // or `--resume` would keep its sections, even after the keys are restored
       throw cause
     }

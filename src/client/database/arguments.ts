@@ -126,6 +126,20 @@ export function checkEach(name: string, given: unknown, check: (name: string, gi
 }
 
 const NO_OPTIONS = {}
+/** The options that narrow a read or a delete. One that is undefined by mistake must not widen it. */
+const NARROWING_OPTIONS: ReadonlySet<string> = new Set([
+  'key',
+  'prefix',
+  'gt',
+  'gte',
+  'lt',
+  'lte',
+  'min',
+  'max',
+  'limit'
+])
+/** The start of 1971 as Unix time in ms. In seconds, it would be in the year 2969. */
+const EXPIRES_AT_MS_MIN = 31_536_000_000
 
 /**
  * Validates an options object. Unknown options are rejected, because a typo like `{ tll: 1000 }` would store a key for
@@ -142,6 +156,8 @@ export function checkOptions<Options extends object>(
   for (const each in given) {
     if (!names.includes(each))
       throw invalidArgument(`${name}.${each}`, `is unknown${didYouMean(each, names) || `; use ${names.join(', ')}`}`)
+    if (given[each] === undefined && NARROWING_OPTIONS.has(each))
+      throw invalidArgument(`${name}.${each}`, 'is undefined; give a value, or omit the option')
   }
   return given
 }
@@ -192,5 +208,8 @@ export function parseExpiry({
 }): Expiry | undefined {
   if (expiresAt === undefined) return ttl === undefined ? undefined : parseTtl('options.ttl', ttl)
   if (ttl !== undefined) throw invalidArgument('options.ttl', 'and options.expiresAt exclude each other')
-  return { kind: 'at', ms: checkMs('options.expiresAt', expiresAt, 0, TIME_MS_MAX) }
+  const ms = checkMs('options.expiresAt', expiresAt, 0, TIME_MS_MAX)
+  if (ms < EXPIRES_AT_MS_MIN)
+    throw invalidArgument('options.expiresAt', `is ${ms}, before 1971; give Unix time in ms, not seconds, or use ttl`)
+  return { kind: 'at', ms }
 }

@@ -1,6 +1,5 @@
 import {
   checkAmount,
-  checkKey,
   checkOptions,
   checkInteger,
   parseExpiry,
@@ -25,7 +24,7 @@ import type {
   ReadOptions,
   SetExpiryOptions
 } from './types.js'
-import { checkScope, resultLost, decodeEntry, fenceChecks, rejectLostFence, decodeSum } from './view.js'
+import { addPrefix, checkScope, decodeEntry, decodeSum, fenceChecks, rejectLostFence, resultLost } from './view.js'
 import type { View } from './view.js'
 
 /** What has been added to a transaction, through any of its views. */
@@ -145,39 +144,43 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
    */
   commit(options?: FenceOptions & ReadOptions): Promise<CommitResult<Results>> {
     const { handle, database } = this.#view
-    return handle.call(async () => {
-      if (this.#draft.buildError !== undefined) throw this.#draft.buildError.error
-      const given = checkOptions(options, ['signal', 'timeout', 'consistency', 'fence'])
-      const fences = fenceChecks(database, given)
-      const added = [...this.#draft.operations]
-      const encoded = andThen(resolveAll([...fences, ...this.#draft.checks]), (checks) =>
-        andThen(resolveAll(added), (operations) => ({ database, checks, operations }))
-      )
-      const transaction = encoded instanceof Promise ? await encoded : encoded
-      if (transaction.checks.length + transaction.operations.length === 0)
-        return { ok: true, revision: 0, results: [] as unknown[] as Results }
-      const response = await handle.transact(transaction, parseRequestOptions(given))
-      const { revision } = response
-      if (response.kind === 'conflict') {
-        rejectLostFence(fences, response)
-        return { ok: false, check: response.check - fences.length, revision }
-      }
-      // The response to a retried transaction may lack the operations' results. That is an error, except for `set`,
-      // which has no result.
-      const stored = response.results ?? transaction.operations.map(({ op }) => (op === 'set' ? {} : undefined))
-      const results: unknown[] = []
-      for (const [index, result] of stored.entries()) {
-        if (result === undefined) throw resultLost()
-        try {
-          results.push(await this.#draft.decoders[index]?.(result))
-        } catch (error) {
-          throw isWrite(transaction) && transaction.operations[index]?.op === 'get'
-            ? resultLost(messageOf(error), error)
-            : error
+    return handle.call(
+      async () => {
+        if (this.#draft.buildError !== undefined) throw this.#draft.buildError.error
+        const given = checkOptions(options, ['signal', 'timeout', 'consistency', 'fence'])
+        const fences = fenceChecks(this.#view, given)
+        const added = [...this.#draft.operations]
+        const encoded = andThen(resolveAll([...fences, ...this.#draft.checks]), (checks) =>
+          andThen(resolveAll(added), (operations) => ({ database, checks, operations }))
+        )
+        const transaction = encoded instanceof Promise ? await encoded : encoded
+        if (transaction.checks.length + transaction.operations.length === 0)
+          return { ok: true, revision: 0, results: [] as unknown[] as Results }
+        const response = await handle.transact(transaction, parseRequestOptions(given))
+        const { revision } = response
+        if (response.kind === 'conflict') {
+          rejectLostFence(fences, response)
+          return { ok: false, check: response.check - fences.length, revision }
         }
-      }
-      return { ok: true, revision, results: results as Results }
-    })
+        // The response to a retried transaction may lack the operations' results. That is an error, except for `set`,
+        // which has no result.
+        const stored = response.results ?? transaction.operations.map(({ op }) => (op === 'set' ? {} : undefined))
+        const results: unknown[] = []
+        for (const [index, result] of stored.entries()) {
+          if (result === undefined) throw resultLost()
+          try {
+            results.push(await this.#draft.decoders[index]?.(result))
+          } catch (error) {
+            throw isWrite(transaction) && transaction.operations[index]?.op === 'get'
+              ? resultLost(messageOf(error), error)
+              : error
+          }
+        }
+        return { ok: true, revision, results: results as Results }
+      },
+      'atomic',
+      database
+    )
   }
 
   #encodeCheck(condition: Condition<Input> | undefined): MaybePromise<Check> {
@@ -189,7 +192,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
       ['key', 'revision', 'absent', 'present', 'value', 'type', 'expiresAt'],
       name
     )
-    const key = checkKey(`${name}.key`, given['key'])
+    const key = addPrefix(this.#view, `${name}.key`, given['key'])
     // `revision` and `value` count as one condition, because an `Entry` has both, and the revision implies the value.
     const kinds = ['revision' in given || 'value' in given, given['absent'] === true, given['present'] === true]
     if (kinds.filter(Boolean).length > 1)
@@ -208,7 +211,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
     decode: (result: OperationResult, key: Bytes) => unknown = () => undefined
   ): Next {
     return this.#build(() => {
-      const checked = checkKey('key', key)
+      const checked = addPrefix(this.#view, 'key', key)
       this.#draft.operations.push(operationOf(checked))
       this.#draft.decoders.push((result) => decode(result, checked))
     }) as unknown as Next

@@ -9,12 +9,14 @@ import type {
   Transaction,
   TransactionResponse
 } from './backend.js'
+import type { Bytes } from './bytes.js'
 import { abortError, closedError, isStoreFault, unchangedError, withCallerStack } from './errors.js'
 import type { GoKeyDbError, Outcome } from './errors.js'
 import { LockAcquirer } from './lock-queue.js'
 import { MessagePublisher } from './message-publisher.js'
 import { scopeToRequest } from './request-scope.js'
-import { abortable } from './time.js'
+import { abortable, onAbort } from './time.js'
+import { CALLS } from './tracing.js'
 import { UpdateQueue } from './update-queue.js'
 
 /** The maximum number of keys in one page of a listing. */
@@ -35,6 +37,7 @@ export class BackendHandle {
   #pendingCount = 0
   #onIdle: (() => void) | undefined
   #closed: Promise<void> | undefined
+  #ended: Promise<GoKeyDbError | undefined> | undefined
 
   constructor(backend: Backend) {
     this.backend = backend
@@ -45,9 +48,21 @@ export class BackendHandle {
     return this.#closing.signal
   }
 
-  /** Runs `body`, or rejects if the database is closed. `close` waits for a running `body` to finish. */
-  call<Result>(body: () => Promise<Result>): Promise<Result> {
-    return this.closing.aborted ? Promise.reject(closedError()) : this.hold(body)
+  /** Implements `Database.closed`. It is created on demand, because a shared node would keep each one alive. */
+  get ended(): Promise<GoKeyDbError | undefined> {
+    return (this.#ended ??= new Promise((resolve) => {
+      void this.backend.ended?.then((error) =>
+        resolve(this.#isCloseRequested && error.code === 'closed' ? undefined : error)
+      )
+      onAbort(this.closing, () => void this.#closed!.catch(() => false).then(() => resolve(undefined)))
+    }))
+  }
+
+  /** Runs `body`, or rejects if the database is closed. `close` waits for it. The other arguments are for tracing. */
+  call<Result>(body: () => Promise<Result>, operation: string, database: number, key?: Bytes): Promise<Result> {
+    if (this.closing.aborted) return Promise.reject(closedError())
+    if (CALLS?.hasSubscribers !== true) return this.hold(body)
+    return CALLS.tracePromise(() => this.hold(body), { operation, database, key })
   }
 
   /** Runs `body`, and makes `close` wait for it. */
@@ -100,7 +115,12 @@ export class BackendHandle {
     let cursor: string | undefined
     for (let left = request.limit; left > 0;) {
       const next = { ...request, limit, cursor }
-      const page = await this.call(() => this.request(options, 'unchanged', () => this.backend.scan(next, options)))
+      const page = await this.call(
+        () => this.request(options, 'unchanged', () => this.backend.scan(next, options)),
+        'scan',
+        request.database,
+        request.prefix
+      )
       if (page.lost !== undefined) {
         const error = unchangedError('value_lost', page.lost)
         if (onLost === undefined) throw error

@@ -3,8 +3,8 @@
  * `open`. Only plain, validated data crosses it. If you change it, see `REGISTRY` in `src/embedded/shared-nodes.ts`.
  */
 import type { Bytes } from './bytes.js'
-import type { ErrorCode, Outcome } from './errors.js'
-import type { CollectionType } from './types.js'
+import type { ErrorCode, GoKeyDbError, Outcome } from './errors.js'
+import type { BackupOptions, BackupSummary, CollectionType } from './types.js'
 
 /**
  * The default timeout of a call, in ms. It allows three attempts, each as long as a node's default request deadline.
@@ -234,6 +234,17 @@ export interface Backend {
   readonly timeoutMs?: number
   /** Set if the store has a test clock. Calls `listener` after each advance, until the signal aborts. */
   readonly onClockAdvance?: ((listener: () => void, signal: AbortSignal) => void) | undefined
+  /** Sends requests of the HTTP API. An embedded node takes them without a port. */
+  readonly nodes: {
+    request(
+      request: { method: 'GET'; path: string; effect: 'read'; deadlineMs: 'none' },
+      options: RequestOptions
+    ): Promise<{ readonly body: Uint8Array }>
+  }
+  /** Resolves when an embedded node has ended, with the error of all later calls. */
+  readonly ended?: Promise<GoKeyDbError>
+  /** Implements `Database.backup`. Absent where there may be no files. */
+  backUp?(path: string, options: BackupOptions & { readonly base: readonly string[] }): Promise<BackupSummary>
   /** Executes a transaction, at most once. An impossible operation, such as adding to a text, is an error. */
   transact(transaction: Transaction, options: RequestOptions): Promise<TransactionResponse>
   /** Executes a program, at most once. An unknown command, or an exceeded limit, is an error. */

@@ -19,6 +19,11 @@ export function textOf(bytes: Bytes): string | undefined {
 /** Decodes UTF-8, and replaces invalid bytes. */
 export const lossyTextOf = (bytes: Bytes): string => textOf(bytes) ?? new TextDecoder().decode(bytesOf(bytes))
 
+export const joinBytes = (start: Bytes, end: Bytes): Bytes =>
+  typeof start === 'string' && typeof end === 'string'
+    ? start + end
+    : new Uint8Array([...bytesOf(start), ...bytesOf(end)])
+
 export const isLongerThan = (bytes: Bytes, sizeBytesMax: number): boolean =>
   bytes.length > sizeBytesMax || (3 * bytes.length > sizeBytesMax && bytesOf(bytes).length > sizeBytesMax)
 

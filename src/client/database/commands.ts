@@ -1,5 +1,5 @@
 /** Sends Redis commands, and decodes their replies. */
-import { checkOptions, checkValue, isBytes, mustBe, parseRequestOptions } from './arguments.js'
+import { checkOptions, checkValue, invalidArgument, isBytes, mustBe, parseRequestOptions } from './arguments.js'
 import type { Command, RawReply, RequestOptions } from './backend.js'
 import { bytesOf, quoteKey, textOf } from './bytes.js'
 import type { Bytes } from './bytes.js'
@@ -7,7 +7,7 @@ import { BYTES } from './encodings.js'
 import { unchangedError } from './errors.js'
 import type { GoKeyDbError } from './errors.js'
 import type { CallOptions, CommandArgument, Reply } from './types.js'
-import { resultLost } from './view.js'
+import { addPrefix, resultLost } from './view.js'
 import type { Scope, View } from './view.js'
 
 /** Converts the error reply of a command. */
@@ -38,21 +38,49 @@ export async function runCommands(
   throw unchangedError('unexpected_response', 'a request without checks has a conflict')
 }
 
+const toSet = (names: string): ReadonlySet<string> => new Set(names.split(/\s+/))
+/** The commands whose only key is their first argument, as far as views and transactions need to know. */
+const KEY_READS = toSet(`GET GETRANGE STRLEN GETBIT BITCOUNT BITPOS TYPE TTL PTTL PEXPIRETIME
+  HGET HMGET HGETALL HKEYS HVALS HLEN HEXISTS LINDEX LLEN LPOS LRANGE SCARD SISMEMBER SMISMEMBER SMEMBERS
+  ZCARD ZCOUNT ZLEXCOUNT ZMSCORE ZRANGE ZRANK ZREVRANK ZSCORE GEODIST GEOPOS GEOSEARCH XLEN XPENDING XRANGE XREVRANGE`)
+const KEY_WRITES = toSet(`SET APPEND SETRANGE GETDEL INCRBY INCRBYFLOAT SETBIT BITFIELD PEXPIRE PEXPIREAT PERSIST PFADD
+  HSET HSETNX HDEL HINCRBY HINCRBYFLOAT LPUSH RPUSH LPOP RPOP LINSERT LREM LSET LTRIM SADD SREM SPOP
+  ZADD ZINCRBY ZREM ZPOPMIN ZPOPMAX ZREMRANGEBYLEX ZREMRANGEBYRANK ZREMRANGEBYSCORE GEOADD XADD XDEL XTRIM XACK`)
+
+/** Validates a command, and gives its key the view's prefix. `other` stands for a command with unknown keys. */
+export function parseCommand(
+  scope: Pick<Scope, 'prefix'>,
+  words: readonly CommandArgument[]
+): { readonly command: Command; readonly kind: 'read' | 'write' | 'other' } {
+  const given: unknown = words
+  if (!Array.isArray(given) || typeof words[0] !== 'string')
+    throw mustBe('command', "an array that begins with a name, such as ['PFADD', 'visitors', 'ada']", given)
+  const [name, args] = [words[0].toUpperCase(), Array.from(words, encodeArgument).slice(1)]
+  const kind = args.length === 0 ? 'other' : KEY_READS.has(name) ? 'read' : KEY_WRITES.has(name) ? 'write' : 'other'
+  if (scope.prefix === '') return { command: [words[0], ...args], kind }
+  if (kind === 'other')
+    throw invalidArgument(
+      'command',
+      `${quoteKey(name)} is not known to have a single key, so it needs a view without a prefix`
+    )
+  return { command: [name, addPrefix(scope, 'command[1]', args[0]), ...args.slice(1)], kind }
+}
+
 /** Implements `Database.command`. */
 export async function runCommand(
   view: View<unknown, unknown>,
   words: readonly CommandArgument[],
   options: CallOptions | undefined
 ): Promise<Reply> {
-  const given: unknown = words
-  if (!Array.isArray(given) || typeof words[0] !== 'string')
-    throw mustBe('command', "an array that begins with a name, such as ['PFADD', 'visitors', 'ada']", given)
-  const command: Command = [words[0], ...Array.from(words, encodeArgument).slice(1)]
+  const { command, kind } = parseCommand(view, words)
   const checked = parseRequestOptions(checkOptions(options, ['signal', 'timeout']))
-  const reply = (await runCommands(view, { commands: [command], isReadOnly: false }, checked))?.[0]
+  const send = (): ReturnType<typeof runCommands> =>
+    runCommands(view, { commands: [command], isReadOnly: false }, checked)
+  const reply = (
+    await view.handle.call(send, command[0], view.database, kind === 'other' ? undefined : command[1])
+  )?.[0]
   if (reply === undefined) throw resultLost()
-  // Binary data is no error, because the command may have removed it from the store.
-  return decodeReply(reply, view.encoding === BYTES ? bytesOf : (bytes) => textOf(bytes) ?? bytes)
+  return decodeReply(view, reply)
 }
 
 function encodeArgument(given: unknown, index: number): Bytes {
@@ -62,9 +90,11 @@ function encodeArgument(given: unknown, index: number): Bytes {
   throw mustBe(`command[${index}]`, 'a string, a number, a bigint or a Uint8Array', given)
 }
 
-function decodeReply(reply: RawReply, decode: (bytes: Bytes) => Bytes): Reply {
-  if (typeof reply === 'string' || isBytes(reply)) return decode(reply)
-  return typeof reply === 'object' && reply !== null ? reply.map((each) => decodeReply(each, decode)) : reply
+/** Binary data is no error, because the command may have removed it from the store. */
+export function decodeReply(view: Pick<View<unknown, unknown>, 'encoding'>, reply: RawReply): Reply {
+  if (typeof reply === 'string' || isBytes(reply))
+    return view.encoding === BYTES ? bytesOf(reply) : (textOf(reply) ?? reply)
+  return typeof reply === 'object' && reply !== null ? reply.map((each) => decodeReply(view, each)) : reply
 }
 
 export const encodeDouble = (value: number): string => String(value).replace('Infinity', 'inf')

@@ -1,14 +1,19 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import {
   checkAmount,
+  checkBoolean,
   checkDatabase,
+  checkEach,
   checkFunction,
   checkInteger,
   checkKey,
   checkList,
   checkOptions,
   checkPair,
+  checkPrefix,
   invalidArgument,
+  isBytes,
+  mustBe,
   parseExpiry,
   parseRequestOptions,
   parseTtl
@@ -16,7 +21,7 @@ import {
 import { Atomic, parseSetExpiry, wasFound } from './atomic.js'
 import { TIMEOUT_MS_DEFAULT } from './backend.js'
 import type { Backend, Member, RequestOptions, StoredEntry } from './backend.js'
-import { bytesOf, compareBytes, identityOf, quoteKey } from './bytes.js'
+import { bytesOf, compareBytes, identityOf, joinBytes, quoteKey } from './bytes.js'
 import type { Bytes } from './bytes.js'
 import { openCollection } from './collections/collection.js'
 import { Hash } from './collections/hash.js'
@@ -28,12 +33,15 @@ import { BYTES, decodeTextKey, jsonEncoding, TEXT } from './encodings.js'
 import type { Schema } from './encodings.js'
 import { closedError, GoKeyDbError, isTemporary, throwToCaller, unchangedError } from './errors.js'
 import { BackendHandle } from './backend-handle.js'
-import { PAGE, PAGE_LIMIT_MAX, readPages } from './listing.js'
+import { decodeListed, PAGE, PAGE_LIMIT_MAX, readPages } from './listing.js'
 import { acquire, lostError } from './lock.js'
 import type { Lock, LockOptions } from './lock.js'
 import { andThen, resolveAll } from './maybe-promise.js'
+import { fetchHealth, fetchText } from './operations.js'
 import { cursorAfter, parseCursor } from './page-cursor.js'
 import { Queue } from './queues/queue.js'
+import { countRequest } from './rate-limit.js'
+import type { RateLimit, RateLimitOptions } from './rate-limit.js'
 import { decodeValue, readKey, runInBatches, updateKey, writeForResult, writeKey } from './single-keys.js'
 import type { DELETE } from './single-keys.js'
 import { Subscription } from './subscription.js'
@@ -42,12 +50,15 @@ import type { Attempt } from './transactions/attempt.js'
 import { runTransaction } from './transactions/run-transaction.js'
 import { Transaction } from './transactions/transaction.js'
 import type {
+  BackupOptions,
+  BackupSummary,
   CallOptions,
   CommandArgument,
   Entry,
   EntryPage,
   ExpiryOptions,
   FenceOptions,
+  Health,
   KeyInput,
   ListOptions,
   PageOptions,
@@ -55,11 +66,12 @@ import type {
   Reply,
   SetExpiryOptions,
   SubscribeOptions,
+  UpdateOptions,
   WatchOptions,
   WriteOptions
 } from './types.js'
-import { decodeEntry, decodeSum } from './view.js'
-import type { View } from './view.js'
+import { addPrefix, removePrefix, decodeEntry, decodeSum } from './view.js'
+import type { Scope, View } from './view.js'
 import { Watch } from './watch.js'
 
 const CALL = ['signal', 'timeout'] as const
@@ -122,6 +134,20 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     return new Database({ ...this.#view, database: checkDatabase(number) })
   }
 
+  /**
+   * A view of the keys that begin with `prefix`: `db.prefix('tenant:7:').get('name')` reads `tenant:7:name`. Its calls
+   * take and return keys without the prefix, and cannot reach others. That includes collections, queues, locks, watches
+   * and channels. Views nest, and keep their types. End the prefix with a separator, or `tenant:7` includes `tenant:70`.
+   * @throws {GoKeyDbError} `invalid_argument`, synchronously, unless `prefix` is a string that is not empty
+   */
+  prefix(prefix: string): Database<Value, Input, Key> {
+    if (typeof prefix !== 'string') throw mustBe('prefix', 'a string', prefix)
+    const whole = addPrefix(this.#view, 'prefix', checkKey('prefix', prefix)) as string
+    // The keys of a lock's waiters end before an empty hash tag.
+    if (/\{(\}|$)/.test(whole)) throw invalidArgument('prefix', 'must not have an empty hash tag, {}, nor end in {')
+    return new Database({ ...this.#view, prefix: whole })
+  }
+
   /** Returns a handle to the same database that reads and writes values as raw bytes. */
   bytes(): Database<Uint8Array, Uint8Array | string, Key> {
     return new Database({ ...this.#view, encoding: BYTES })
@@ -158,15 +184,15 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * value. Both also apply to `getEntry`, `getMany` and `update`
    */
   get(key: KeyInput, options?: ReadOptions): Promise<Value | undefined> {
-    return this.#call(async () =>
-      decodeValue(this.#view, await readKey(this.#view, checkKey('key', key), parseReadOptions(options)))
+    return this.#call('get', key, async () =>
+      decodeValue(this.#view, await readKey(this.#view, addPrefix(this.#view, 'key', key), parseReadOptions(options)))
     )
   }
 
   /** Returns `{ key, value, revision, expiresAt }`, or undefined if the key does not exist. */
   getEntry(key: KeyInput, options?: ReadOptions): Promise<Entry<Value, Key> | undefined> {
-    return this.#call(async () => {
-      const found = await readKey(this.#view, checkKey('key', key), parseReadOptions(options))
+    return this.#call('getEntry', key, async () => {
+      const found = await readKey(this.#view, addPrefix(this.#view, 'key', key), parseReadOptions(options))
       return found && decodeEntry(this.#view, found)
     })
   }
@@ -176,9 +202,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * `atomic()` for a consistent snapshot.
    */
   getMany(keys: Iterable<KeyInput>, options?: ReadOptions): Promise<Array<Value | undefined>> {
-    return this.#call(() => {
+    return this.#call('getMany', undefined, () => {
       const checked = parseReadOptions(options)
-      return runInBatches(checkKeys(keys), false, async (key) =>
+      return runInBatches(checkKeys(this.#view, keys), false, async (key) =>
         decodeValue(this.#view, await readKey(this.#view, key, checked))
       )
     })
@@ -187,8 +213,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   /** Whether a key exists. */
   has(key: KeyInput, options?: ReadOptions): Promise<boolean> {
     const { handle, database } = this.#view
-    return this.#call(async () => {
-      const checks = [{ key: checkKey('key', key), present: true }] as const
+    return this.#call('has', key, async () => {
+      const checks = [{ key: addPrefix(this.#view, 'key', key), present: true }] as const
       return (
         (await handle.transact({ database, checks, operations: [] }, parseReadOptions(options))).kind === 'committed'
       )
@@ -203,9 +229,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    */
   set(key: KeyInput, value: Input, options?: WriteOptions & SetExpiryOptions): Promise<{ readonly revision: number }> {
     const { encoding } = this.#view
-    return this.#call(async () => {
+    return this.#call('set', key, async () => {
       const given = checkOptions(options, EXPIRING_WRITE)
-      const checked = checkKey('key', key)
+      const checked = addPrefix(this.#view, 'key', key)
       const expiry = parseSetExpiry(given)
       const encoded = encoding.encode('value', value)
       const operation = {
@@ -225,13 +251,13 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    */
   setMany(entries: Iterable<readonly [KeyInput, Input]>, options?: CallOptions & SetExpiryOptions): Promise<void> {
     const { encoding } = this.#view
-    return this.#call(async () => {
+    return this.#call('setMany', undefined, async () => {
       const given = checkOptions(options, [...CALL, ...EXPIRY])
       const expiry = parseSetExpiry(given)
       const pairs = checkList('entries', entries).map((pair, index) => {
         const name = `entries[${index}]`
         checkPair(name, pair, 'key and value')
-        const key = checkKey(`${name}[0]`, pair[0])
+        const key = addPrefix(this.#view, `${name}[0]`, pair[0])
         return andThen(encoding.encode(`${name}[1]`, pair[1]), (value) => ({ key, value }))
       })
       const lastOfEach = new Map((await resolveAll(pairs)).map((pair) => [identityOf(pair.key), pair]))
@@ -243,10 +269,10 @@ export class Database<Value = string, Input = Value, Key = string> implements As
 
   /** Deletes a key. @returns whether it existed */
   delete(key: KeyInput, options?: WriteOptions): Promise<boolean> {
-    return this.#call(async () => {
+    return this.#call('delete', key, async () => {
       const result = await writeForResult(
         this.#view,
-        { op: 'delete', key: checkKey('key', key) },
+        { op: 'delete', key: addPrefix(this.#view, 'key', key) },
         checkOptions(options, WRITE)
       )
       return result.deleted === true
@@ -255,9 +281,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
 
   /** Deletes any number of keys, not atomically. @returns how many of them existed */
   deleteMany(keys: Iterable<KeyInput>, options?: CallOptions): Promise<number> {
-    return this.#call(async () => {
+    return this.#call('deleteMany', undefined, async () => {
       const given = checkOptions(options, CALL)
-      const results = await runInBatches(checkKeys(keys), true, (key) =>
+      const results = await runInBatches(checkKeys(this.#view, keys), true, (key) =>
         writeForResult(this.#view, { op: 'delete', key }, given)
       )
       return results.filter(({ deleted }) => deleted).length
@@ -276,11 +302,11 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     by: Amount = 1 as Amount,
     options?: WriteOptions & ExpiryOptions
   ): Promise<Amount extends bigint ? bigint : number> {
-    return this.#call(async () => {
+    return this.#call('incr', key, async () => {
       const given = checkOptions(options, EXPIRING_WRITE)
       const operation = {
         op: 'add',
-        key: checkKey('key', key),
+        key: addPrefix(this.#view, 'key', key),
         by: checkAmount(by),
         expiry: parseExpiry(given)
       } as const
@@ -293,19 +319,32 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     })
   }
 
+  /**
+   * Counts a request against a fixed window that all clients share: `const { allowed, resetIn } = await
+   * db.rateLimit('login:ada', { limit: 5, window: 60_000 })`. The key holds a counter, which expires with the window.
+   * @throws {GoKeyDbError} `operation_invalid` or `wrong_type` if the key holds something else
+   */
+  rateLimit(key: KeyInput, options: RateLimitOptions): Promise<RateLimit> {
+    return this.#call('rateLimit', key, () => countRequest(this.#view, addPrefix(this.#view, 'key', key), options))
+  }
+
   /** Lets a key expire after `ttl` ms. The key keeps its revision. @returns whether the key exists */
   expire(key: KeyInput, ttl: number, options?: WriteOptions): Promise<boolean> {
-    return this.#call(async () => {
-      const operation = { op: 'expire', key: checkKey('key', key), expiry: parseTtl('ttl', ttl) } as const
+    return this.#call('expire', key, async () => {
+      const operation = { op: 'expire', key: addPrefix(this.#view, 'key', key), expiry: parseTtl('ttl', ttl) } as const
       return wasFound(await writeForResult(this.#view, operation, checkOptions(options, WRITE)))
     })
   }
 
   /** Removes a key's expiry. The key keeps its revision. @returns whether the key exists */
   persist(key: KeyInput, options?: WriteOptions): Promise<boolean> {
-    return this.#call(async () =>
+    return this.#call('persist', key, async () =>
       wasFound(
-        await writeForResult(this.#view, { op: 'persist', key: checkKey('key', key) }, checkOptions(options, WRITE))
+        await writeForResult(
+          this.#view,
+          { op: 'persist', key: addPrefix(this.#view, 'key', key) },
+          checkOptions(options, WRITE)
+        )
       )
     )
   }
@@ -319,16 +358,17 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * @throws {GoKeyDbError} `contended` if others kept writing the key until the timeout; `invalid_argument` if `change`
    * returns undefined, or changes, moves or removes an array element that has such fields
    */
-  update<Next extends Input | typeof DELETE>(
+  update<Next extends Input | Value | typeof DELETE>(
     key: KeyInput,
     change: (value: Value | undefined) => Next | Promise<Next>,
-    options?: FenceOptions & SetExpiryOptions
+    options?: UpdateOptions<Input>
   ): Promise<Next extends typeof DELETE ? undefined : Value> {
     const { handle, database } = this.#view
-    return this.#call(async () => {
-      const checked = checkKey('key', key)
+    return this.#call('update', key, async () => {
+      const checked = addPrefix(this.#view, 'key', key)
       checkFunction('change', change)
-      const given = checkOptions(options, [...CALL, ...EXPIRY, 'fence'])
+      const given = checkOptions(options, [...CALL, ...EXPIRY, 'fence', 'repair'])
+      if (given.repair !== undefined) checkFunction('options.repair', given.repair)
       const { signal, timeoutMs = handle.backend.timeoutMs ?? TIMEOUT_MS_DEFAULT } = parseRequestOptions(given)
       const updated = handle
         .updates()
@@ -350,7 +390,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     body: (tx: Transaction<Value, Input>) => Result | Promise<Result>,
     options?: FenceOptions
   ): Promise<Result> {
-    return this.#call(() => {
+    return this.#call('transaction', undefined, () => {
       checkFunction('body', body)
       return runTransaction(this.#view, (tx: Transaction<Value, Input>) => body(tx), options)
     })
@@ -360,7 +400,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   '~bind'(attempt: unknown): Transaction<Value, Input> {
     const current = attempt as Attempt
     current.checkScope(this.#view)
-    return new Transaction(current, this.#view.encoding)
+    return new Transaction(current, this.#view)
   }
 
   /**
@@ -408,10 +448,10 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * Runs a Redis command on keys, at most once: `await db.command(['PFADD', 'visitors', 'ada'])`. A blocking command
    * replies at once, as in `MULTI`.
    * @throws {GoKeyDbError} `wrong_type` or `operation_invalid` for an error reply; `invalid_argument` for an unknown
-   * command, a script, or a command of connections or servers
+   * command, a script, or a command of connections or servers; in a prefix view, for all but the common commands on one key
    */
   command(command: readonly CommandArgument[], options?: CallOptions): Promise<Reply> {
-    return this.#call(() => runCommand(this.#view, command, options))
+    return runCommand(this.#view, command, options)
   }
 
   /** Begins a transaction without a callback: `await db.atomic().check(entry).set('a', '1').delete('b').commit()`. */
@@ -421,17 +461,21 @@ export class Database<Value = string, Input = Value, Key = string> implements As
 
   /**
    * The entries of a range, in the order of their keys. They are read page by page, not from a snapshot. A key that
-   * exists throughout comes exactly once, also while nodes fail. Collections and queues are skipped.
+   * exists throughout comes exactly once, also while nodes fail. Collections and queues are skipped, and so are the
+   * values that this view cannot decode, which go to `onInvalid`.
    */
   async *list(options?: ListOptions): AsyncGenerator<Entry<Value, Key>, void> {
     for await (const page of readPages(this.#view, options, true))
-      for (const stored of page) yield await decodeEntry(this.#view, stored)
+      for (const stored of page) {
+        const entry = await decodeListed(this.#view, stored, options)
+        if (entry !== undefined) yield entry
+      }
   }
 
   /** Like `list`, but only the keys, including those of collections and queues. */
   async *keys(options?: ListOptions): AsyncGenerator<Key, void> {
     for await (const page of readPages(this.#view, options, false))
-      for (const { key } of page) yield this.#view.decodeKey(key)
+      for (const { key } of page) yield removePrefix(this.#view, key)
   }
 
   /**
@@ -439,7 +483,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * @throws {GoKeyDbError} `invalid_argument` if `cursor` is not that of a page
    */
   page(options?: PageOptions): Promise<EntryPage<Value, Key>> {
-    return this.#call(async () => {
+    return this.#call('page', undefined, async () => {
       const { cursor, limit = 100, ...range } = checkOptions(options, PAGE)
       checkInteger('options.limit', limit, 1, PAGE_LIMIT_MAX)
       const found: StoredEntry[] = []
@@ -447,42 +491,46 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       for await (const part of readPages(this.#view, { ...range, limit: limit + 1 }, true, parseCursor(cursor)))
         found.push(...part)
       const entries: Array<Entry<Value, Key>> = []
-      for (const stored of found.slice(0, limit)) entries.push(await decodeEntry(this.#view, stored))
+      for (const stored of found.slice(0, limit)) {
+        const entry = await decodeListed(this.#view, stored, range)
+        if (entry !== undefined) entries.push(entry)
+      }
       return { entries, cursor: found.length > limit ? cursorAfter(found[limit - 1]!.key) : undefined }
     })
   }
 
   /**
    * The number of keys in this database, which takes no time; a key counts for at most 2 s after it has expired. With a
-   * prefix, the keys that `keys` would list are counted, in a time proportional to their number.
+   * prefix or in a prefix view, the keys that `keys` would list are counted, in a time proportional to their number.
    * @throws {GoKeyDbError} `invalid_argument` if `prefix` is given as empty or undefined
    */
   count(options?: CallOptions & { readonly prefix?: KeyInput }): Promise<number> {
     const { handle, database } = this.#view
-    return this.#call(async () => {
+    return this.#call('count', undefined, async () => {
       const given = checkOptions(options, [...CALL, 'prefix'])
       const checked = parseRequestOptions(given)
-      if (!('prefix' in given))
+      if (!('prefix' in given) && this.#view.prefix === '')
         return await handle.request(checked, 'unchanged', () => handle.backend.count(database, checked))
       let count = 0
-      const prefix = checkKey('options.prefix', given.prefix)
+      const prefix = 'prefix' in given ? checkKey('options.prefix', given.prefix) : ''
       for await (const page of readPages(this.#view, { ...given, prefix, order: 'any' }, false)) count += page.length
       return count
     })
   }
 
   /**
-   * Deletes all keys of this database, or those with a prefix. Not atomic, and not retried if an attempt may have taken
+   * Deletes all keys of this view, or those with a prefix. Not atomic, and not retried if an attempt may have taken
    * effect.
    * @returns the number of deleted keys
    * @throws {GoKeyDbError} `invalid_argument` if `prefix` is given as empty or undefined
    */
   clear(options?: CallOptions & { readonly prefix?: KeyInput }): Promise<number> {
     const { handle, database } = this.#view
-    return this.#call(() => {
+    return this.#call('clear', undefined, () => {
       const given = checkOptions(options, [...CALL, 'prefix'])
       // A prefix that is undefined or empty by mistake must not delete everything.
-      const prefix = 'prefix' in given ? checkKey('options.prefix', given.prefix) : ''
+      const own = 'prefix' in given ? checkKey('options.prefix', given.prefix) : ''
+      const prefix = addPrefix(this.#view, 'options.prefix', own, checkPrefix)
       const checked = parseRequestOptions(given)
       return handle.request(checked, 'unknown', () => handle.backend.clear(database, prefix, checked))
     })
@@ -501,9 +549,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    */
   publish(channel: KeyInput, value: Input, options?: CallOptions): Promise<number> {
     const { encoding, handle } = this.#view
-    return this.#call(() => {
+    return this.#call('publish', channel, () => {
       const checked = parseRequestOptions(checkOptions(options, CALL))
-      const name = checkKey('channel', channel)
+      const name = addPrefix(this.#view, 'channel', channel)
       const message = andThen(encoding.encode('value', value), (encoded) => ({ channel: name, value: encoded }))
       return handle.publisher().publish(message, checked)
     })
@@ -547,13 +595,13 @@ export class Database<Value = string, Input = Value, Key = string> implements As
 
   /** Like `lock`, for a lock that you release yourself: `await using lock = await db.acquire('report')`. */
   acquire(key: KeyInput, options?: LockOptions): Promise<Lock> {
-    return acquire(this.#view.handle, this.#view.database, key, options)
+    return acquire(this.#view, key, options)
   }
 
   /** The members of the cluster, sorted by name. */
   members(options?: CallOptions): Promise<readonly Member[]> {
     const { handle } = this.#view
-    return this.#call(async () => {
+    return this.#call('members', undefined, async () => {
       const checked = parseRequestOptions(checkOptions(options, CALL))
       const members = await handle.request(checked, 'unchanged', () => handle.backend.members(checked))
       return members.toSorted((one, other) => compareBytes(one.name, other.name))
@@ -579,6 +627,62 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     } finally {
       ended.abort()
     }
+  }
+
+  /**
+   * The cluster's health, with the findings of `gokeydb check`. If no node responds within the timeout, by default
+   * 8,000 ms, or the embedded one has crashed, the status is `critical`.
+   * @throws {GoKeyDbError} `unauthorized` or `forbidden` if a client's token may not see the cluster
+   */
+  health(options?: CallOptions): Promise<Health> {
+    return this.#call('health', undefined, () => fetchHealth(this.#view, options))
+  }
+
+  /**
+   * A node's metrics, in Prometheus' text format: those of the embedded node, or of the one that a client uses now.
+   * @throws {GoKeyDbError} `unauthorized` or `forbidden` if a client's token may not see them
+   */
+  metrics(options?: CallOptions): Promise<string> {
+    return this.#call('metrics', undefined, () => fetchText(this.#view, '/metrics', options))
+  }
+
+  /**
+   * Saves all keys of all databases in a file, as `gokeydb backup` does, in a thread of its own. An older file is replaced
+   * only once the new one is complete. Closing the database aborts it.
+   * @throws {GoKeyDbError} `backup_failed`, with the reason; `forbidden` for a client without admin permissions;
+   * `invalid_argument` in a prefix view, and in `gokeydb/client`, which uses no files
+   */
+  backup(path: string, options?: BackupOptions): Promise<BackupSummary> {
+    const { handle, prefix } = this.#view
+    return this.#call('backup', undefined, async () => {
+      const { base, force, onProgress, ...rest } = checkOptions(options, ['base', 'force', 'onProgress', 'signal'])
+      const checkPath = (name: string, given: unknown): string => {
+        if (typeof given !== 'string' || given === '') throw mustBe(name, 'the path of a file', given)
+        return given
+      }
+      if (onProgress !== undefined) checkFunction('options.onProgress', onProgress)
+      if (prefix !== '') throw invalidArgument('backup()', 'saves all keys, so it needs a view without a prefix')
+      if (handle.backend.backUp === undefined)
+        throw invalidArgument('backup()', "needs connect from 'gokeydb', in Node.js")
+      const checked = {
+        base: checkEach('options.base', base, checkPath) as string[],
+        force: checkBoolean('options.force', force)
+      }
+      const ended = linkSignals(parseRequestOptions(rest).signal, handle.closing)
+      try {
+        return await handle.backend.backUp(checkPath('path', path), { ...checked, onProgress, signal: ended.signal })
+      } finally {
+        ended.abort()
+      }
+    })
+  }
+
+  /**
+   * Resolves when the database has ended, and never rejects: with undefined after `close`, or with the error of all later
+   * calls if the embedded node has crashed (`crashed`) or was removed from its cluster (`closed`).
+   */
+  get closed(): Promise<GoKeyDbError | undefined> {
+    return this.#view.handle.ended
   }
 
   /**
@@ -621,17 +725,30 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     return this.close()
   }
 
-  #call<Result>(body: () => Promise<Result>): Promise<Result> {
-    return this.#view.handle.call(body)
+  /** @param key as it was given: `body` validates it */
+  #call<Result>(operation: string, key: KeyInput | undefined, body: () => Promise<Result>): Promise<Result> {
+    const { handle, database, prefix } = this.#view
+    return handle.call(
+      body,
+      operation,
+      database,
+      prefix === '' || !(typeof key === 'string' || isBytes(key)) ? key : joinBytes(prefix, key)
+    )
   }
 }
 
 /** Database 0 of a store, with text for keys and values. */
 export const createDatabase = (backend: Backend): Database =>
-  new Database({ handle: new BackendHandle(backend), database: 0, encoding: TEXT, decodeKey: decodeTextKey })
+  new Database({
+    handle: new BackendHandle(backend),
+    database: 0,
+    prefix: '',
+    encoding: TEXT,
+    decodeKey: decodeTextKey
+  })
 
 const parseReadOptions = (options: ReadOptions | undefined): RequestOptions =>
   parseRequestOptions(checkOptions(options, READ))
 
-const checkKeys = (keys: Iterable<KeyInput>): Bytes[] =>
-  checkList('keys', keys).map((key, index) => checkKey(`keys[${index}]`, key))
+const checkKeys = (scope: Scope, keys: Iterable<KeyInput>): Bytes[] =>
+  checkList('keys', keys).map((key, index) => addPrefix(scope, `keys[${index}]`, key))

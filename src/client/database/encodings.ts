@@ -1,9 +1,9 @@
 /** Value encodings: how the client converts an application's values to bytes and back. */
 import { checkValue, describe, invalidArgument, isBytes, mustBe, tagOf } from './arguments.js'
-import { bytesOf, quoteKey, textOf } from './bytes.js'
+import { bytesOf, lossyTextOf, quoteKey, textOf } from './bytes.js'
 import type { Bytes } from './bytes.js'
 import { messageOf, unchangedError } from './errors.js'
-import { findDifference, formatPath, keepUnknownFields, valueAt } from './json-values.js'
+import { convertAt, findDifference, findLeaves, formatPath, keepUnknownFields, valueAt } from './json-values.js'
 import type { Difference } from './json-values.js'
 import { andThen } from './maybe-promise.js'
 import type { MaybePromise } from './maybe-promise.js'
@@ -71,7 +71,7 @@ export function decodeTextKey(stored: Bytes): string {
 /** What to store instead of a value that JSON cannot hold, by its type tag. */
 const ADVICE_BY_TAG: Readonly<Partial<Record<string, string>>> = {
   BigInt: 'store a bigint as a string',
-  Date: 'store a Date as a string or a number, or use a schema that restores it, such as z.coerce.date()',
+  Date: 'store a Date as a string or a number, or use a schema that has a date there, such as z.date()',
   Map: 'store a Map as Object.fromEntries(map)',
   Set: 'store a Set as an array'
 }
@@ -94,6 +94,15 @@ function decodeJson(stored: Bytes, key: Bytes): unknown {
     return JSON.parse(text)
   } catch (error) {
     throw invalidValue(key, 'is not JSON', error)
+  }
+}
+
+/** Any stored value in a readable form: its JSON value, or else its text. */
+export function jsonOrText(stored: Bytes): unknown {
+  try {
+    return JSON.parse(lossyTextOf(stored))
+  } catch {
+    return lossyTextOf(stored)
   }
 }
 
@@ -128,11 +137,23 @@ const PLAIN_JSON: Encoding<unknown> = {
   decode: decodeJson
 }
 
+const isDate = (value: unknown): boolean => tagOf(value) === 'Date'
+/** The conversions between a Date and its JSON, for where a schema has rejected the one (`DESIGN.md`, "JSON views"). */
+const TO_DATE = {
+  matches: (value: unknown) => typeof value === 'string' && value.endsWith('Z') && new Date(value).toJSON() === value,
+  convert: (value: unknown): unknown => new Date(value as string)
+}
+const FROM_DATE = { matches: isDate, convert: (value: unknown): unknown => (value as Date).toJSON() }
+
+const pathOf = ({ path = [] }: NonNullable<SchemaResult<unknown>['issues']>[number]): PropertyKey[] =>
+  path.map((step) => (typeof step === 'object' ? step.key : step))
+
 /** Validates `input` against the schema, and returns the schema's output. */
 function parse<Value>(
   schema: Schema<unknown, Value>,
   input: unknown,
-  createError: (reason: string, cause: unknown, path?: readonly PropertyKey[]) => Error
+  createError: (reason: string, cause: unknown, path?: readonly PropertyKey[]) => Error,
+  conversion = TO_DATE
 ): MaybePromise<Value> {
   const fail = (error: unknown): never => {
     throw createError(`made the schema throw: ${messageOf(error)}`, error)
@@ -145,9 +166,18 @@ function parse<Value>(
   }
   return andThen('then' in validated ? Promise.resolve(validated).catch(fail) : validated, (result) => {
     if (result.issues === undefined) return result.value
-    const { message = '', path = [] } = result.issues[0] ?? {}
-    const keys = path.map((step) => (typeof step === 'object' ? step.key : step))
-    throw createError(`does not fit the schema${formatPath(keys)}: ${message}`, result.issues, keys)
+    const paths = result.issues.map(pathOf)
+    const reason = `does not fit the schema${formatPath(paths[0] ?? [])}: ${result.issues[0]?.message ?? ''}`
+    const createFirst = (): Error => createError(reason, result.issues, paths[0])
+    const leaves = paths.flatMap((path) => findLeaves(valueAt(input, path), path.map(String), conversion.matches))
+    if (leaves.length === 0) throw createFirst()
+    // The error of a write is about the value as it was given.
+    const retryError = conversion === TO_DATE ? createError : createFirst
+    return andThen(parse(schema, convertAt(input, leaves, conversion.convert), retryError, conversion), (output) => {
+      // Otherwise the schema has taken a Date for an object or a number, or its text for any string.
+      if (!leaves.every((path) => isDate(valueAt(output, path)))) throw createFirst()
+      return output
+    })
   })
 }
 
@@ -161,7 +191,7 @@ export function jsonEncoding<Value>(schema: Schema<unknown, Value> | undefined):
     throw mustBe('schema', 'a Standard Schema, such as one of valibot or zod', schema)
   const encode = (name: string, given: unknown, replaced?: Bytes): MaybePromise<Bytes> => {
     const invalid = (reason: string, cause: unknown): Error => invalidArgument(name, reason, cause)
-    return andThen(parse(schema, given, invalid), (output) => {
+    return andThen(parse(schema, given, invalid, FROM_DATE), (output) => {
       const encodeChecked = (json: unknown, advice: string): MaybePromise<Bytes> => {
         const encoded = encodeJson(name, json)
         const parsed = parse(schema, decodeJson(encoded, ''), (reason, cause, path = []) =>

@@ -25,6 +25,38 @@ const fieldOf = (value: Fields, name: string): unknown => (Object.hasOwn(value, 
 export const valueAt = (value: unknown, path: readonly PropertyKey[]): unknown =>
   path.reduce((part, step) => (isObject(part) ? fieldOf(part, String(step)) : undefined), value)
 
+/** How deep `findLeaves` looks. */
+const LEAF_DEPTH_MAX = 16
+
+/** The paths of the leaves of `part` that match. @param path where `part` is */
+export function findLeaves(
+  part: unknown,
+  path: Path,
+  matches: (leaf: unknown) => boolean,
+  above: unknown[] = []
+): Path[] {
+  if (!Array.isArray(part) && !isRecord(part)) return matches(part) ? [path] : []
+  if (above.length > LEAF_DEPTH_MAX || above.includes(part)) return []
+  return Object.entries(part).flatMap(([name, each]) => findLeaves(each, [...path, name], matches, [...above, part]))
+}
+
+/** A copy of `value` whose parts at the paths are converted. */
+export function convertAt(value: unknown, paths: readonly Path[], convert: (part: unknown) => unknown): unknown {
+  if (paths[0]?.length === 0) return convert(value)
+  const below = new Map<string, Path[]>()
+  for (const [step, ...rest] of paths) {
+    const rests = below.get(String(step)) ?? []
+    rests.push(rest)
+    below.set(String(step), rests)
+  }
+  const changes = Object.fromEntries(
+    [...below].map(([name, rests]) => [name, convertAt(fieldOf(value as Fields, name), rests, convert)])
+  )
+  return Array.isArray(value)
+    ? Object.assign(Array.from<unknown>(value), changes)
+    : { ...(value as Fields), ...changes }
+}
+
 /** An object's prototype. Null for a plain object, also for one of another realm, such as a test runner's sandbox. */
 function classOf(value: Fields): unknown {
   const prototype: unknown = Object.getPrototypeOf(value)

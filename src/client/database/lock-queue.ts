@@ -5,7 +5,7 @@
 import { Semaphore } from '../../base/semaphore.js'
 import { TIMEOUT_MS_DEFAULT } from './backend.js'
 import type { Backend, StoredEntry } from './backend.js'
-import { bytesOf, identityOf, quoteKey, textOf } from './bytes.js'
+import { bytesOf, identityOf, joinBytes, quoteKey, textOf } from './bytes.js'
 import type { Bytes } from './bytes.js'
 import { followChanges } from './changes.js'
 import { isTemporary, unchangedError } from './errors.js'
@@ -260,7 +260,7 @@ function acquirePermit(semaphore: Semaphore, waitMs: number): Promise<void> {
 function buildWaiterKey(lockKey: Bytes, last: Bytes = ''): Bytes {
   const lastTicket = Number.parseInt(textOf(last.slice(-2 * TICKET_LENGTH, -TICKET_LENGTH)) ?? '', 16) || 0
   const ticket = (lastTicket + 1).toString(16).padStart(TICKET_LENGTH, '0')
-  return appendSuffix(queuePrefixOf(lockKey), ticket + randomId().slice(0, TICKET_LENGTH))
+  return joinBytes(queuePrefixOf(lockKey), ticket + randomId().slice(0, TICKET_LENGTH))
 }
 
 /** Returns once the key is no longer at `revision`, or the signal has aborted. */
@@ -308,11 +308,8 @@ function queuePrefixOf(key: Bytes): Bytes {
   // After an empty `{}`, no braces are a tag. So such a key is cut there, and only its hash identifies the lock.
   const open = bytes.indexOf(0x7b)
   const start = open !== -1 && bytes[open + 1] === 0x7d ? bytes.subarray(0, open) : key
-  return appendSuffix(start, `:waiting{${hash.toString(16)}}:`)
+  return joinBytes(start, `:waiting{${hash.toString(16)}}:`)
 }
-
-const appendSuffix = (start: Bytes, end: string): Bytes =>
-  typeof start === 'string' ? start + end : new Uint8Array([...start, ...bytesOf(end)])
 
 /** Returns 16 random hex digits. Avoids `randomUUID`, which browsers offer only in secure contexts. */
 export const randomId = (): string =>

@@ -10,6 +10,8 @@ import type { Lease } from './lease.js'
 import { WAITER_SUFFIX_BYTES } from './lock-queue.js'
 import { abortable, after, linkSignals, onAbort, TIMER_MS_MAX } from './time.js'
 import type { KeyInput } from './types.js'
+import { addPrefix } from './view.js'
+import type { Scope } from './view.js'
 
 /** The default ttl of a lock, which must outlast an election of up to 2 s between two renewals. */
 export const LOCK_TTL_MS_DEFAULT = 15_000
@@ -43,7 +45,7 @@ export interface LockOptions {
  * that checks `token`, are safe.
  */
 export class Lock implements AsyncDisposable {
-  /** The lock's key, as it was given. */
+  /** The lock's key, with the prefix of its view. */
   readonly key: KeyInput
   /** The number of the database that has the key. */
   readonly database: number
@@ -123,13 +125,9 @@ export const lostError = (key: KeyInput, why: string): GoKeyDbError =>
   new GoKeyDbError(`the lock ${quoteKey(key)} is lost: ${why}`, { code: 'lock_lost', outcome: 'unknown' })
 
 /** Acquires the lock with the key `name`. Implements `Database.acquire`, which documents the options. */
-export async function acquire(
-  handle: BackendHandle,
-  database: number,
-  name: KeyInput,
-  options: LockOptions | undefined
-): Promise<Lock> {
-  const key = checkKey('key', name, KEY_SIZE_BYTES_MAX - WAITER_SUFFIX_BYTES)
+export async function acquire(scope: Scope, name: KeyInput, options: LockOptions | undefined): Promise<Lock> {
+  const { handle, database } = scope
+  const key = checkKey('key', addPrefix(scope, 'key', name), KEY_SIZE_BYTES_MAX - WAITER_SUFFIX_BYTES)
   const {
     ttl = LOCK_TTL_MS_DEFAULT,
     wait = Infinity,
@@ -146,14 +144,19 @@ export async function acquire(
   const waiting = linkSignals(given, handle.closing)
   const { signal } = waiting
   // This promise keeps running after the caller aborts, so that it can release the lock if it still acquires it.
-  const taking = handle.call(async () => {
-    const lease = await handle
-      .locks()
-      .acquire({ backend: handle.backend, database, key, value: holder, ttlMs, waitMs, onWaiting, signal })
-    if (signal.aborted) await lease?.release()
-    else if (lease !== undefined) return new Lock(handle, lease, { key, database }, ttlMs, given)
-    throw unchangedError('lock_busy', `another has the lock ${quoteKey(key)}, or has waited for it longer`)
-  })
+  const taking = handle.call(
+    async () => {
+      const lease = await handle
+        .locks()
+        .acquire({ backend: handle.backend, database, key, value: holder, ttlMs, waitMs, onWaiting, signal })
+      if (signal.aborted) await lease?.release()
+      else if (lease !== undefined) return new Lock(handle, lease, { key, database }, ttlMs, given)
+      throw unchangedError('lock_busy', `another has the lock ${quoteKey(key)}, or has waited for it longer`)
+    },
+    'acquire',
+    database,
+    key
+  )
   try {
     return await abortable(taking, signal, errorOf)
   } catch (error) {

@@ -5,10 +5,11 @@ import { TIMEOUT_MS_DEFAULT } from './backend.js'
 import type { Check, Operation, OperationResult, RequestOptions, StoredEntry } from './backend.js'
 import { quoteKey } from './bytes.js'
 import type { Bytes } from './bytes.js'
+import { jsonOrText } from './encodings.js'
 import { closedError, GoKeyDbError, messageOf, unchangedError } from './errors.js'
 import { conflictBackoffMs, nowMs, sleep, within } from './time.js'
-import type { FenceOptions, SetExpiryOptions, WriteOptions } from './types.js'
-import { fenceChecks, rejectLostFence, resultLost, wrongType } from './view.js'
+import type { UpdateOptions, WriteOptions } from './types.js'
+import { fenceChecks, rejectLostFence, resultLost, tryDecode, wrongType } from './view.js'
 import type { Scope, View } from './view.js'
 
 /** The maximum number of keys in flight for `getMany`, `setMany` and `deleteMany`. */
@@ -41,7 +42,7 @@ export async function writeKey(
 ): Promise<{ readonly revision: number; readonly results: readonly OperationResult[] | undefined }> {
   const { handle, database } = view
   const { key } = operation
-  const fences = fenceChecks(database, given)
+  const fences = fenceChecks(view, given)
   const checks: Check[] = [...fences]
   checkNotUndefined(given, 'ifAbsent', 'give true or false')
   checkNotUndefined(given, 'ifRevision', 'give a revision, or 0 if the key must not exist: entry?.revision ?? 0')
@@ -64,11 +65,22 @@ export async function writeForResult(view: Scope, operation: Operation, given: W
   return result
 }
 
+/** The entry, with the result of `repair` in place of a value that the view cannot decode. */
+async function repaired(
+  view: View<unknown, unknown>,
+  found: StoredEntry | undefined,
+  repair: UpdateOptions<unknown>['repair']
+): Promise<StoredEntry | undefined> {
+  if (repair === undefined || found?.value === undefined) return found
+  if (!((await tryDecode(view, found.value, found.key)) instanceof GoKeyDbError)) return found
+  return { ...found, value: await view.encoding.encode('the result of repair', repair(jsonOrText(found.value))) }
+}
+
 export async function updateKey<Value>(
   view: View<Value, unknown>,
   key: Bytes,
   change: (value: Value | undefined) => unknown,
-  given: FenceOptions & SetExpiryOptions
+  given: UpdateOptions<unknown>
 ): Promise<Value | undefined> {
   const { encoding, handle } = view
   const { signal, timeout } = given
@@ -77,7 +89,7 @@ export async function updateKey<Value>(
   const { timeoutMs = handle.backend.timeoutMs ?? TIMEOUT_MS_DEFAULT } = options
   const endMs = nowMs() + timeoutMs
   for (let conflicts = 1; ; conflicts++) {
-    const found = await readKey(view, key, options)
+    const found = await repaired(view, await readKey(view, key, options), given.repair)
     // Once the database is closing, `change` gets a timeout to avoid a deadlock: `close` waits for this call, and
     // `change` may be waiting for `close`.
     const next = await within(change(await decodeValue(view, found)), timeoutMs, closedError, handle.closing)

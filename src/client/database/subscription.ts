@@ -1,11 +1,12 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import { checkEach, checkKey, checkOptions, checkSignal, invalidArgument } from './arguments.js'
+import { checkEach, checkOptions, checkSignal, invalidArgument } from './arguments.js'
 import type { Backend, ChannelEvent, SubscribeRequest } from './backend.js'
-import { closedError, withCallerStack } from './errors.js'
+import { closedError, GoKeyDbError, withCallerStack } from './errors.js'
 import { abortOnReturn, awaitEstablished, follow } from './follow.js'
 import type { Interruption } from './follow.js'
 import { linkSignals, onAbort } from './time.js'
 import type { SubscribeOptions, SubscriptionEvent } from './types.js'
+import { addPrefix, removePrefix, tryDecode, tryKey } from './view.js'
 import type { View } from './view.js'
 
 type Messages = AsyncGenerator<ChannelEvent | Interruption, void>
@@ -60,8 +61,10 @@ export class Subscription<Value = string, Key = string>
   async #begin(options: SubscribeOptions): Promise<Messages> {
     const { handle } = this.#view
     const given = checkOptions(options, ['channel', 'pattern', 'signal'])
-    const channels = checkEach('options.channel', given.channel, checkKey)
-    const patterns = checkEach('options.pattern', given.pattern, checkKey)
+    const channels = checkEach('options.channel', given.channel, (name, each) => addPrefix(this.#view, name, each))
+    const patterns = checkEach('options.pattern', given.pattern, (name, each) =>
+      addPrefix(patternView(this.#view), name, each)
+    )
     if (channels.length + patterns.length === 0)
       throw invalidArgument('options.channel', 'and options.pattern name nothing to subscribe to')
     if (handle.closing.aborted) throw closedError()
@@ -76,19 +79,10 @@ export class Subscription<Value = string, Key = string>
   }
 
   async *#read(begun: Promise<Messages>): AsyncGenerator<SubscriptionEvent<Value, Key>, void> {
-    const { encoding, decodeKey } = this.#view
     try {
       for await (const event of await begun) {
         if (event.kind === 'interrupted') continue
-        const decoded: SubscriptionEvent<Value, Key> =
-          event.kind !== 'message'
-            ? { type: 'gap' }
-            : {
-                type: 'message',
-                channel: decodeKey(event.channel),
-                pattern: event.pattern === undefined ? undefined : decodeKey(event.pattern),
-                value: await encoding.decode(event.value, event.channel)
-              }
+        const decoded = event.kind === 'message' ? await decodeMessage(this.#view, event) : ({ type: 'gap' } as const)
         if (this.#ended.signal.aborted) return
         yield decoded
       }
@@ -98,4 +92,22 @@ export class Subscription<Value = string, Key = string>
       this.#ended.abort()
     }
   }
+}
+
+/** The view with its prefix escaped, so that it matches only itself in a pattern. */
+const patternView = <Key>(view: View<unknown, Key>): View<unknown, Key> => ({
+  ...view,
+  prefix: view.prefix.replace(/[\\*?[]/g, '\\$&')
+})
+
+async function decodeMessage<Value, Key>(
+  view: View<Value, Key>,
+  message: Extract<ChannelEvent, { kind: 'message' }>
+): Promise<SubscriptionEvent<Value, Key>> {
+  const [channel, error] = tryKey(view, message.channel)
+  const pattern = message.pattern === undefined ? undefined : removePrefix(patternView(view), message.pattern)
+  const decoded = error ?? (await tryDecode(view, message.value, message.channel))
+  return decoded instanceof GoKeyDbError
+    ? { type: 'invalid', channel, pattern, error: decoded }
+    : { type: 'message', channel, pattern, value: decoded.value }
 }

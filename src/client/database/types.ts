@@ -66,7 +66,7 @@ export interface WriteOptions extends FenceOptions {
 export interface ExpiryOptions {
   /** The time to live in ms, at least 1. */
   readonly ttl?: number | undefined
-  /** When the key expires, as Unix time in ms, by the cluster's clocks. */
+  /** When the key expires, as Unix time in ms, by the cluster's clocks. A time before 1971 is an error. */
   readonly expiresAt?: number | undefined
 }
 
@@ -76,21 +76,24 @@ export interface SetExpiryOptions extends Omit<ExpiryOptions, 'ttl'> {
   readonly ttl?: number | 'keep' | undefined
 }
 
-/** Which keys to list. The prefix and the bounds all narrow the range. Keys are ordered by their bytes. */
+/**
+ * Which keys to list. The prefix, the bounds and the limit all narrow the range, and none may be given as undefined.
+ * Keys are ordered by their bytes.
+ */
 export interface ListOptions extends ReadOptions {
-  readonly prefix?: KeyInput | undefined
+  readonly prefix?: KeyInput
   /** Lists only keys that sort after this one. */
-  readonly gt?: KeyInput | undefined
+  readonly gt?: KeyInput
   /** Lists only this key and those that sort after it. Cannot be combined with `gt`. */
-  readonly gte?: KeyInput | undefined
+  readonly gte?: KeyInput
   /** Lists only keys that sort before this one. */
-  readonly lt?: KeyInput | undefined
+  readonly lt?: KeyInput
   /** Lists only this key and those that sort before it. Cannot be combined with `lt`. */
-  readonly lte?: KeyInput | undefined
+  readonly lte?: KeyInput
   /** Lists the keys in descending order. */
   readonly reverse?: boolean | undefined
   /** The maximum number of keys. Default: no limit. */
-  readonly limit?: number | undefined
+  readonly limit?: number
   /**
    * The order of the keys: `bytes` sorts them by their bytes. `any` returns them unordered, and is faster for
    * many keys of database 0. Default: `bytes`.
@@ -102,12 +105,26 @@ export interface ListOptions extends ReadOptions {
    * as usual.
    */
   readonly onLost?: ((error: GoKeyDbError) => void) | undefined
+  /**
+   * Called with the error `invalid_value` and the key for each entry that this view cannot decode. The listing then
+   * continues without it. Default: `console.error`.
+   */
+  readonly onInvalid?: ((error: GoKeyDbError, key: KeyInput) => void) | undefined
+}
+
+/** Options of `db.update`. */
+export interface UpdateOptions<Input = string> extends FenceOptions, SetExpiryOptions {
+  /**
+   * Called if the stored value does not fit this view, with its JSON value, or else its text. `change` then gets the
+   * result instead. Default: `update` rejects with `invalid_value`.
+   */
+  readonly repair?: ((stored: unknown) => Input) | undefined
 }
 
 /** Which page to read. */
 export interface PageOptions extends Omit<ListOptions, 'limit' | 'order'> {
   /** The most entries of the page, from 1 to 10,000. Default: 100. */
-  readonly limit?: number | undefined
+  readonly limit?: number
   /** The `cursor` of the page before. Whatever it is, the page stays within the prefix and the bounds. */
   readonly cursor?: string | undefined
 }
@@ -142,11 +159,11 @@ export type CommitResult<Results> =
    */
   | { readonly ok: false; readonly check: number; readonly revision: number }
 
-/** Options of `db.watch`. Without `key` and `prefix`, all keys of the database are watched. */
+/** Options of `db.watch`. Without `key` and `prefix`, all keys of the view are watched. */
 export interface WatchOptions {
   /** One key or several. Keys and prefixes together are limited to 1,000. */
-  readonly key?: KeyInput | readonly KeyInput[] | undefined
-  readonly prefix?: KeyInput | readonly KeyInput[] | undefined
+  readonly key?: KeyInput | readonly KeyInput[]
+  readonly prefix?: KeyInput | readonly KeyInput[]
   /**
    * Resumes after this `position`, which may come from any earlier watch of the same keys. With `start`, the watch
    * begins with a `reset` event, followed by the present state of the keys. Default: only changes from now on.
@@ -167,7 +184,7 @@ export type WatchEvent<Value = string, Key = string> = {
 } &
   /**
    * The key was written. `previous` is its old value, if the watch has the `previous` option. Old values are omitted if
-   * damaged, or once they exceed 8 MiB in one event.
+   * damaged or invalid, or once they exceed 8 MiB in one event.
    */
   (
     | (Entry<Value, Key> & { readonly type: 'set'; readonly previous: Value | undefined })
@@ -178,6 +195,12 @@ export type WatchEvent<Value = string, Key = string> = {
     | (Entry<undefined, Key> & {
         readonly type: 'collection'
         readonly collectionType: CollectionType
+        readonly previous: Value | undefined
+      })
+    /** This view cannot decode the key, or the value that was written. `error` says why. */
+    | (Entry<undefined, Key> & {
+        readonly type: 'invalid'
+        readonly error: GoKeyDbError
         readonly previous: Value | undefined
       })
     /** The key no longer exists: it was deleted, or has expired. */
@@ -217,6 +240,14 @@ export type SubscriptionEvent<Value = string, Key = string> =
    * undefined if it matched a subscription to the channel itself.
    */
   | { readonly type: 'message'; readonly channel: Key; readonly pattern: Key | undefined; readonly value: Value }
+  /** A message that this view cannot decode. `error` says why. */
+  | {
+      readonly type: 'invalid'
+      readonly channel: Key
+      readonly pattern: Key | undefined
+      readonly value?: undefined
+      readonly error: GoKeyDbError
+    }
   /** Earlier messages may have been missed: reload what depends on them. One failure may cause several gaps. */
   | { readonly type: 'gap'; readonly channel?: undefined; readonly pattern?: undefined; readonly value?: undefined }
 
@@ -230,19 +261,19 @@ export interface RangeOptions extends CallOptions {
   /** The number of elements to skip. Default: 0. */
   readonly offset?: number | undefined
   /** The maximum number of elements. Default: no limit. */
-  readonly limit?: number | undefined
+  readonly limit?: number
 }
 
 /** A range of scores. */
 export interface ScoreRangeOptions extends CallOptions {
   /** The lowest score, included. Default: -Infinity. */
-  readonly min?: number | undefined
+  readonly min?: number
   /** The highest score, included. Default: Infinity. */
-  readonly max?: number | undefined
+  readonly max?: number
   /** Only scores above this one. Cannot be combined with `min`. */
-  readonly gt?: number | undefined
+  readonly gt?: number
   /** Only scores below this one. Cannot be combined with `max`. */
-  readonly lt?: number | undefined
+  readonly lt?: number
 }
 
 /** An element of a sorted set. */
@@ -259,3 +290,43 @@ export type CommandArgument = string | number | bigint | Uint8Array
  * UTF-8, and always through `db.bytes()`.
  */
 export type Reply = null | number | bigint | string | Uint8Array | Reply[]
+
+/** One thing that is wrong with a cluster. */
+export interface HealthFinding {
+  /** A stable code, such as `member_dead`. */
+  readonly code: string
+  readonly severity: 'warning' | 'critical'
+  /** What is wrong, as a sentence. */
+  readonly what: string
+  /** What the cluster does next by itself, or what the operator has to do. */
+  readonly next: string
+}
+
+/** The result of `db.health`. */
+export interface Health {
+  /** `warning`: all keys can be read and written, but something needs attention. `critical`: some may not. */
+  readonly status: 'ok' | 'warning' | 'critical'
+  /** One line for people. */
+  readonly summary: string
+  /** The worst first. */
+  readonly findings: readonly HealthFinding[]
+}
+
+/** The options of `db.backup`, as those of `gokeydb backup`. */
+export interface BackupOptions {
+  /** An earlier backup, or a chain of them, oldest first. Only the changes since then are saved. */
+  readonly base?: string | readonly string[] | undefined
+  /** Replaces the file even if the new backup has less than half of its keys or bytes. Default: false. */
+  readonly force?: boolean | undefined
+  /** Gets the progress of each step, in its `unit`. `total` may be an estimate, and is Infinity if unknown. If it throws, the backup is aborted. */
+  readonly onProgress?: ((progress: { step: string; done: number; total: number; unit: string }) => void) | undefined
+  /** Aborting it rejects the call with `aborted`. An older file stays as it is. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** The result of `db.backup`. */
+export interface BackupSummary {
+  /** The keys of the cluster, also in an incremental backup. */
+  readonly keyCount: number
+  readonly sizeBytes: number
+}

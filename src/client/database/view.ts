@@ -1,6 +1,6 @@
-import { invalidArgument, checkKey, checkNotUndefined, checkInteger, mustBe } from './arguments.js'
+import { checkInteger, checkKey, checkNotUndefined, checkPrefix, invalidArgument, mustBe } from './arguments.js'
 import type { OperationResult, Program, ProgramResponse, StoredEntry, TransactionResponse } from './backend.js'
-import { quoteKey } from './bytes.js'
+import { bytesOf, compareBytes, joinBytes, lossyTextOf, quoteKey } from './bytes.js'
 import type { Bytes } from './bytes.js'
 import type { Encoding } from './encodings.js'
 import { GoKeyDbError, unchangedError } from './errors.js'
@@ -11,6 +11,8 @@ import type { CollectionType, Entry, FenceOptions } from './types.js'
 export interface Scope {
   readonly handle: BackendHandle
   readonly database: number
+  /** What the view puts before every key and channel. Empty for the whole database. */
+  readonly prefix: string
 }
 
 /** Rejects a view of another client or database than the transaction's. */
@@ -27,13 +29,48 @@ export interface View<Value, Key> extends Scope {
   readonly decodeKey: (stored: Bytes) => Key
 }
 
+/** Validates a key of a view, or a prefix or bound of its keys. @returns it with the view's prefix */
+export function addPrefix({ prefix }: Pick<Scope, 'prefix'>, name: string, given: unknown, check = checkKey): Bytes {
+  if (prefix === '') return check(name, given)
+  return check(name, joinBytes(prefix, checkPrefix(name, given)))
+}
+
+/** A stored key or channel as the view returns it. */
+export function removePrefix<Key>({ prefix, decodeKey }: View<unknown, Key>, stored: Bytes): Key {
+  if (prefix === '') return decodeKey(stored)
+  return decodeKey(typeof stored === 'string' ? stored.slice(prefix.length) : stored.slice(bytesOf(prefix).length))
+}
+
+/** Like `removePrefix`. @returns the key with replacement characters, and the error, if it is not the text that the view needs */
+export function tryKey<Key>(view: View<unknown, Key>, stored: Bytes): readonly [Key, GoKeyDbError?] {
+  try {
+    return [removePrefix(view, stored)]
+  } catch (error) {
+    return [removePrefix(view, lossyTextOf(stored)), error as GoKeyDbError]
+  }
+}
+
+/** Decodes a value. @returns the error if the view cannot */
+export async function tryDecode<Value>(
+  { encoding }: View<Value, unknown>,
+  stored: Bytes,
+  key: Bytes
+): Promise<{ readonly value: Value } | GoKeyDbError> {
+  try {
+    return { value: await encoding.decode(stored, key) }
+  } catch (error) {
+    if (error instanceof GoKeyDbError && error.code === 'invalid_value') return error
+    throw error
+  }
+}
+
 /** @throws {GoKeyDbError} `wrong_type` for a collection; `invalid_value` if the view cannot decode the entry */
 export async function decodeEntry<Value, Key>(
-  { encoding, decodeKey }: View<Value, Key>,
+  view: View<Value, Key>,
   { key, value = '', type, revision, expiresAtMs: expiresAt }: StoredEntry
 ): Promise<Entry<Value, Key>> {
   if (type !== undefined) throw wrongType(key, type)
-  return { key: decodeKey(key), value: await encoding.decode(value, key), revision, expiresAt }
+  return { key: removePrefix(view, key), value: await view.encoding.decode(value, key), revision, expiresAt }
 }
 
 const READERS: Readonly<Record<CollectionType, string>> = {
@@ -51,7 +88,7 @@ export const wrongType = (key: Bytes, type: CollectionType): GoKeyDbError =>
   )
 
 /** The transaction checks for the `fence` option: that the lock is still held. They go before all other checks. */
-export function fenceChecks(database: number, given: FenceOptions): Program['checks'] {
+export function fenceChecks({ database, prefix }: Scope, given: FenceOptions): Program['checks'] {
   checkNotUndefined(given, 'fence', 'give a lock, or omit the option to write without one')
   const { fence } = given
   if (fence === undefined) return []
@@ -59,6 +96,11 @@ export function fenceChecks(database: number, given: FenceOptions): Program['che
   const key = checkKey('options.fence.key', fence.key)
   if (fence.database !== database)
     throw invalidArgument('options.fence', `is a lock of another database; take it in database ${database}`)
+  if (compareBytes(bytesOf(key).subarray(0, bytesOf(prefix).length), prefix) !== 0)
+    throw invalidArgument(
+      'options.fence',
+      `is a lock outside this view; take it through the view of ${quoteKey(prefix)}`
+    )
   return [{ key, revision: checkInteger('options.fence.token', fence.token, 1) }]
 }
 

@@ -2,7 +2,6 @@
 import {
   checkEach,
   checkBoolean,
-  checkKey,
   checkOptions,
   checkPrefix,
   checkSignal,
@@ -12,12 +11,12 @@ import {
 import type { StoredChange, WatchRequest } from './backend.js'
 import { followChanges } from './changes.js'
 import type { FollowedEvent } from './changes.js'
-import { closedError, throwToCaller, withCallerStack } from './errors.js'
+import { closedError, GoKeyDbError, throwToCaller, withCallerStack } from './errors.js'
 import { abortOnReturn, awaitEstablished } from './follow.js'
 import { linkSignals, onAbort } from './time.js'
 import type { WatchEvent, WatchOptions } from './types.js'
-import { decodeEntry } from './view.js'
-import type { View } from './view.js'
+import { addPrefix, tryDecode, tryKey } from './view.js'
+import type { Scope, View } from './view.js'
 
 /**
  * The changes of some keys, for one `for await` loop; `db.watch()` makes one. Changes of one partition come in their
@@ -63,9 +62,9 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
   }
 
   async #begin(options: WatchOptions | undefined): Promise<Begun> {
-    const { handle, database } = this.#view
+    const { handle } = this.#view
     const given = checkOptions(options, ['key', 'prefix', 'since', 'previous', 'latest', 'signal'])
-    const request = buildRequest(database, given)
+    const request = buildRequest(this.#view, given)
     if (handle.closing.aborted) throw closedError()
     const { signal } = linkSignals(this.#ended.signal, checkSignal(given.signal), handle.closing)
     onAbort(signal, () => {
@@ -117,17 +116,20 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
   }
 
   async #decodeEvent(change: StoredChange, position: string | undefined): Promise<WatchEvent<Value, Key>> {
-    const { encoding, decodeKey } = this.#view
-    const { kind, key, revision } = change
-    const previous = change.previous === undefined ? undefined : await encoding.decode(change.previous, key)
-    if (kind === 'set') {
-      const { type: collectionType, expiresAtMs: expiresAt } = change
-      if (collectionType === undefined)
-        return { ...(await decodeEntry(this.#view, change)), type: kind, previous, position }
-      const entry = { key: decodeKey(key), value: undefined, revision, expiresAt }
-      return { ...entry, type: 'collection', collectionType, previous, position }
-    }
-    return { type: kind === 'expired' ? kind : 'delete', key: decodeKey(key), revision, previous, position }
+    const view = this.#view
+    const { kind, revision, value = '', type: collectionType, expiresAtMs: expiresAt } = change
+    const old = change.previous === undefined ? undefined : await tryDecode(view, change.previous, change.key)
+    const previous = old instanceof GoKeyDbError ? undefined : old?.value
+    const [key, error] = tryKey(view, change.key)
+    if (error !== undefined)
+      return { key, value: undefined, revision, expiresAt, type: 'invalid', error, previous, position }
+    if (kind !== 'set') return { type: kind === 'expired' ? kind : 'delete', key, revision, previous, position }
+    if (collectionType !== undefined)
+      return { key, value: undefined, revision, expiresAt, type: 'collection', collectionType, previous, position }
+    const decoded = await tryDecode(view, value, change.key)
+    return decoded instanceof GoKeyDbError
+      ? { key, value: undefined, revision, expiresAt, type: 'invalid', error: decoded, previous, position }
+      : { key, value: decoded.value, revision, expiresAt, type: kind, previous, position }
   }
 }
 
@@ -137,15 +139,17 @@ interface Begun {
   readonly first: IteratorResult<FollowedEvent, void> | undefined
 }
 
-function buildRequest(database: number, { key, prefix, since, previous, latest }: WatchOptions): WatchRequest {
-  const keys = checkEach('options.key', key, checkKey)
-  const prefixes = checkEach('options.prefix', key === undefined ? (prefix ?? '') : prefix, checkPrefix)
+function buildRequest(scope: Scope, { key, prefix, since, previous, latest }: WatchOptions): WatchRequest {
+  const keys = checkEach('options.key', key, (name, given) => addPrefix(scope, name, given))
+  const prefixes = checkEach('options.prefix', key === undefined && prefix === undefined ? '' : prefix, (name, given) =>
+    addPrefix(scope, name, given, checkPrefix)
+  )
   if (keys.length + prefixes.length === 0)
     throw invalidArgument('options.key', 'and options.prefix name nothing to watch')
   if (since !== undefined && (typeof since !== 'string' || since === ''))
     throw mustBe('options.since', 'a position or "start"', since)
   return {
-    database,
+    database: scope.database,
     keys,
     prefixes,
     since,

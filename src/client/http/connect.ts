@@ -70,6 +70,10 @@ export async function connect(
   urls: string | URL | ReadonlyArray<string | URL>,
   options?: ConnectOptions
 ): Promise<Database> {
+  return createDatabase(await connectBackend(urls, options))
+}
+
+export async function connectBackend(...[urls, options]: Parameters<typeof connect>): Promise<HttpBackend> {
   const given = checkOptions(options, ['token', 'timeout', 'signal', 'discover', 'fetch', 'certificate', 'ca'])
   const { token, fetch, certificate, ca } = given
   const signal = checkSignal(given.signal)
@@ -94,7 +98,7 @@ export async function connect(
     await backend.close()
     throw signal?.aborted === true ? abortError(signal, 'unchanged') : withCallerStack(withAdvice(error))
   }
-  return createDatabase(backend)
+  return backend
 }
 
 /**

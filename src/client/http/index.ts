@@ -1,5 +1,5 @@
 export { HttpBackend } from './backend.js'
-export { connect } from './connect.js'
+export { connect, connectBackend } from './connect.js'
 export type { ConnectOptions } from './connect.js'
 export { learnedUrls } from './discovery.js'
 export { parseError, isObject, unexpectedResponse } from './failures.js'

@@ -10,3 +10,4 @@ export { acceptedCount, type ListenAddress, ListenError, listen } from './listen
 export { isLoopbackAddress, isLoopbackHost } from './loopback.js'
 export { type Destination, TlsGate, type TlsGateOptions, tlsGateOptionsDefault } from './tls-gate.js'
 export type { OtherProtocol } from './other-protocol.js'
+export { InProcessSocket } from './in-process-socket.js'

@@ -1,7 +1,7 @@
 import { outcomeByCode } from '../../base/index.js'
 import type { KvErrorCode, KvErrorDetail, Logger, Signatures } from '../../base/index.js'
 import type { NodeApi } from '../../ports/index.js'
-import { certificateError, certifiedName } from '../../net/sockets/index.js'
+import { certificateError, certifiedName, InProcessSocket } from '../../net/sockets/index.js'
 import type { MapToken } from '../../../protocols/cluster/index.js'
 import type { Caller } from './caller.js'
 import { ClientLimiter } from './limits.js'
@@ -102,6 +102,7 @@ export class Authenticator {
    */
   identify(caller: Caller, { secret, user, isForwarded = false }: PresentedCredentials): Principal | KvErrorDetail {
     if (secret !== undefined && isOwnSecret(secret)) return this.#authenticateSecret(secret, user)
+    if (caller.socket instanceof InProcessSocket) return LOCAL
     const name = certifiedName(caller.socket)
     if (name !== undefined) return this.#authenticateCertificate(caller, name)
     const { trusts } = this.#options

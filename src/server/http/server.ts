@@ -11,7 +11,13 @@ import {
 } from '../access/index.js'
 import type { Logger } from '../../base/index.js'
 import { type NodeApi, RESERVE_SHARE, RESOURCES } from '../../ports/index.js'
-import { type Destination, type ListenAddress, type OtherProtocol, listen } from '../../net/sockets/index.js'
+import {
+  type Destination,
+  InProcessSocket,
+  type ListenAddress,
+  type OtherProtocol,
+  listen
+} from '../../net/sockets/index.js'
 import { BodyQueue } from './request/body-queue.js'
 import { ConnectionRegistry } from './connection/connections.js'
 import { Exchange } from './exchange.js'
@@ -160,6 +166,13 @@ export class HttpServer {
   /** Resolves when the server accepts connections. @throws {ListenError} */
   listen(host: string, port: number): Promise<ListenAddress> {
     return listen(this.#listener, 'HTTP', { host, port }, this.#shared.log)
+  }
+
+  /** Opens a connection for an administrator within this process. It needs no `listen`. @returns the client's end */
+  connect(): Duplex {
+    const socket = new InProcessSocket()
+    this.#front.open(this.#shared.connections.open(socket as Duplex as Socket, EVICTED), NOTHING)
+    return socket.peer
   }
 
   /** Takes a body of `POST /v1/watches` that another node has forwarded. */

@@ -8,6 +8,7 @@ import type { Database, Lock, PageOptions, WatchEvent } from '../../../src/clien
 import { equal, eventually, gate, ok, range, rejects, take } from './check.js'
 import { QUEUE_CASES } from './queue-cases.js'
 import { COLLECTION_CASES } from './collection-cases.js'
+import { VIEW_CASES } from './view-cases.js'
 import { TRANSACTION_CASES } from './transaction-cases.js'
 
 const bytes = (...each: number[]): Uint8Array => new Uint8Array(each)
@@ -19,6 +20,7 @@ const wrong = (value: unknown): never => value as never
 
 export const CASES: Readonly<Record<string, (db: Database) => Promise<void>>> = {
   ...QUEUE_CASES,
+  ...VIEW_CASES,
 
   async 'sets, gets and deletes text'(db) {
     equal([await db.get('text'), await db.has('text'), await db.getEntry('text')], [undefined, false, undefined])

@@ -5,6 +5,7 @@ import { suite } from '../../harness.js'
 import { eventually, json, sendHttp, temporaryDirectory } from '../../process/processes.js'
 import { CASES, UNTAGGED_CASES } from './cases.js'
 import { equal, take } from './check.js'
+import { NODE_CASES } from './node-cases.js'
 
 interface Opened {
   readonly db: Database
@@ -42,7 +43,7 @@ const MODES: Readonly<Record<string, (partitions: number | 'auto') => Promise<Op
 
 for (const [mode, start] of Object.entries(MODES)) {
   // The default, `auto`, is one partition for up to three nodes.
-  runCases(`${mode}, with one partition`, () => start('auto'), { ...CASES, ...UNTAGGED_CASES })
+  runCases(`${mode}, with one partition`, () => start('auto'), { ...NODE_CASES, ...CASES, ...UNTAGGED_CASES })
   runCases(`${mode}, with 16 partitions`, () => start(16), { ...CASES, ...UNTAGGED_CASES })
 }
 

@@ -16,6 +16,7 @@ suite('databases that share a node', ({ test, before, after }) => {
   /** Creates a client of the shared node. Closing the client leaves the node running. */
   const client = (changed: Partial<Backend> = {}): Database =>
     createDatabase({
+      nodes: node.nodes,
       transact: (...args) => counted(node.transact(...args)),
       run: (...args) => counted(node.run(...args)),
       scan: async (...args) => {

@@ -73,7 +73,7 @@ suite('a JSON view', ({ test, before, after }) => {
 
   test('says what to store instead of a Date, a bigint, a Map or a Set', async () => {
     for (const [schema, field, advice] of [
-      [v.date(), new Date(0), /at field.*z\.coerce\.date/],
+      [v.unknown(), new Date(0), /at field.*z\.date/],
       [v.bigint(), 1n, /bigint as a string/],
       [v.map(v.string(), v.number()), new Map(), /at field.*Object\.fromEntries/],
       [v.set(v.number()), new Set(), /at field.*Set as an array/]

@@ -97,8 +97,9 @@ for (const [isRemote, partitions] of [
       })
 
       test('keep the largest popped element for a retry, but not two', async () => {
-        const element = 'x'.repeat(MIB)
-        await reply('RPUSH', 'large', element, element, element, 'last')
+        const element = 'x'.repeat(8 * MIB)
+        for (const each of [element, 'x'.repeat(4 * MIB + 9000), 'x'.repeat(4 * MIB + 9000), 'last'])
+          await reply('RPUSH', 'large', each)
         expect.ok(textOf((await reply('LMOVE', 'large', 'other', 'LEFT', 'LEFT')) as Bytes) === element)
         expect.is((await reply('LPOP', 'large', '2')) === undefined, isRemote)
         expect.is(await reply('LLEN', 'large'), 1)
@@ -117,8 +118,8 @@ for (const [isRemote, partitions] of [
           [['SCAN', '0'], /db\.keys/],
           [['EVAL', 'return 1', '0'], /only at the Redis port/],
           [['HGET', 'h'], /HGET key field/],
-          [['SET', 'a', 'x'.repeat(MIB + 1)], /exceed a limit/],
-          [['SET', 'a', 'x'.repeat(9 * MIB)], /divide it/]
+          [['SET', 'a', 'x'.repeat(8 * MIB + 1)], /exceed a limit/],
+          [['SET', 'a', 'x'.repeat(20 * MIB)], /divide it/]
         ] as const) {
           const error = (await run([command]).catch((cause: unknown) => cause)) as GoKeyDbError
           expect.equal([error.code, error.outcome], ['invalid_argument', 'unchanged'])

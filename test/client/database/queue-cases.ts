@@ -164,7 +164,7 @@ export const QUEUE_CASES: Readonly<Record<string, (db: Database) => Promise<void
     const [queue, started] = [db.queue('released'), gate<AbortSignal>()]
     await queue.add(null, { attempts: 1 })
     const worker = queue.work(
-      ({ signal }) => new Promise((resolve) => (started.open(signal), (signal.onabort = resolve))),
+      ({ signal }) => new Promise((resolve) => (started.open(signal), signal.addEventListener('abort', resolve))),
       { grace: 0, onError() {} }
     )
     const signal = await started.opened

@@ -82,6 +82,11 @@ async function withJob(faults: Fixture['faults'] = {}): Promise<Fixture> {
 suite('a run of a job uses an attempt', ({ test }) => {
   const HANDLERS: Record<string, [handler: (job: Job) => unknown, options: WorkOptions, message: RegExp]> = {
     'throws the error of another cluster': [() => Promise.reject(failure('no_quorum')), {}, /no_quorum/],
+    'throws something that cannot be read': [
+      () => Promise.reject(Object.defineProperty(new Error(''), 'message', { get: () => expect.unreachable() })),
+      { onError() {} },
+      /cannot be read/
+    ],
     'exceeds its timeout, and ignores its signal': [forever, { timeout: 1 }, /timeout/],
     'blocks the event loop for longer than its lease': [
       (job) => {
@@ -122,7 +127,9 @@ suite('a run of a job uses no attempt', ({ test }) => {
 
   test("if its handler wraps a fault of the queue's own store", async () => {
     const fixture = await withJob({ GET: ['no_quorum'] })
-    fixture.work(() => fixture.db.command(['GET', 'k']).catch((cause) => Promise.reject(new Error('', { cause }))))
+    fixture.work(() =>
+      fixture.db.command(['GET', 'k']).catch((cause: unknown) => Promise.reject(new Error('', { cause })))
+    )
     await until('the run has ended', () => fixture.count('FAIL') + fixture.count('RELEASE') > 0)
     expect.equal(await fixture.attempts('delayed'), [0])
     await fixture.db.close()

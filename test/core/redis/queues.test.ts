@@ -132,9 +132,9 @@ suite('the queue commands', ({ test }) => {
 
   test("alternate between a group's backlog and other jobs, at a cost that does not grow with it", () => {
     const store = new QueueStore()
-    for (let from = 0; from < 20_000; from += 500)
-      store.send(`ADDWITH g  KEEP 0 1 0 ${Array.from({ length: 500 }, (_, at) => `${from + at} 1`).join(' ')}`)
-    for (const [at, command] of ['ADDWITH h  KEEP 0 1 0 h 1', 'ADD 0 1 0 plain 1', 'REMOVE 3'].entries()) {
+    for (let from = 0; from < 100_000; from += 500)
+      store.send(`ADDWITH g  KEEP  0 1 0 ${Array.from({ length: 500 }, (_, at) => `${from + at} 1`).join(' ')}`)
+    for (const [at, command] of ['ADDWITH h  KEEP  0 1 0 h 1', 'ADD 0 1 0 plain 1', 'REMOVE 3'].entries()) {
       store.timeMs++
       store.send(command)
       expect.equal(store.claim('t'), [[String(at), 'h'], [String(at), 'plain'], [String(at)]][at])
@@ -144,9 +144,29 @@ suite('the queue commands', ({ test }) => {
     expect.equal([store.complete(), store.complete()], [['4'], ['5']])
   })
 
+  test('keep the place of a replaced job in its group', () => {
+    const store = new QueueStore()
+    for (const rest of ['id KEEP  0 1 0 a 1', ' KEEP  0 1 0 b 1', 'id REPLACE  0 1 0 c 1'])
+      store.send(`ADDWITH g ${rest}`)
+    expect.equal([store.complete(), store.complete()], [['c'], ['b']])
+    store.expectNoLeak()
+  })
+
+  test('end the jobs of as many of the largest schedules as a claim takes', () => {
+    const store = new QueueStore()
+    const declare = (id: number, size: number): Reply => store.send(`SCHEDULE ${id} 100  RUN 1 0 ${'1'.repeat(size)}`)
+    for (let id = 0; id < 256; id++) declare(id, 16 * 1024)
+    expect.is(declare(256, 16 * 1024 + 1), 'ERR')
+    for (const ms of [100, 100, 5000]) {
+      store.timeMs += ms
+      for (let left = 20; left > 0; left--) store.claim(`t${left}`, ms === 5000 ? 0 : 256)
+    }
+    expect.equal(store.send('COUNTS'), [256, 0, 0, 256])
+  })
+
   test('page through waiting and delayed jobs, blocked or not', () => {
     const store = new QueueStore()
-    for (const command of ['ADDWITH g  KEEP 0 1 0 a 1 c 1', 'ADD 0 1 0 b 1 d 1', 'ADDWITH g  KEEP 9 1 0 e 1'])
+    for (const command of ['ADDWITH g  KEEP  0 1 0 a 1 c 1', 'ADD 0 1 0 b 1 d 1', 'ADDWITH g  KEEP  9 1 0 e 1'])
       store.send(command)
     const list = (args: string): string => (store.send(`JOBS ${args}`) as string[][]).map(([uid]) => uid).join('')
     expect.equal(['WAITING 3', 'WAITING 3 1000 c', 'DELAYED 3', 'ACTIVE 3'].map(list), ['abc', 'd', 'e', ''])
@@ -173,6 +193,8 @@ suite('the queue commands', ({ test }) => {
     const DAYS: Array<[cron: string, from: string, times: string]> = [
       ['30 2 * * *', '2027-03-27', '27T01:30 28T01:00 29T00:30'],
       ['30 2 * * *', '2027-10-30', '30T00:30 31T00:30 01T01:30'],
+      ['0 2,14 * * *', '2027-03-28', '28T01:00 28T12:00 29T00:00'],
+      ['0 2,14 * * *', '2027-10-30T23:00Z', '31T00:00 31T13:00 01T01:00'],
       ['30 * * * *', '2027-03-28', '28T00:30 28T01:30 28T02:30'],
       ['30 * * * *', '2027-10-31', '31T00:30 31T01:30 31T02:30']
     ]
@@ -230,7 +252,7 @@ suite('the queue commands', ({ test }) => {
 
   test('drain a group whose order a client has deleted', () => {
     const store = new QueueStore()
-    store.send('ADDWITH g  KEEP 0 1 0 a 1 b 2 c 3')
+    store.send('ADDWITH g  KEEP  0 1 0 a 1 b 2 c 3')
     store.runCommand(['DEL', 'q:order'])
     expect.equal([store.complete(), store.complete(), store.complete()], [['a'], ['b'], ['c']])
     store.expectNoLeak()

@@ -336,7 +336,7 @@ export const REDIS_SAMPLES: readonly string[] = [
   'XADD x 1 f v; XGROUP CREATE x g 0; XCLAIM x g c 0 1 FORCE IDLE 5; XAUTOCLAIM x g d 0 0; XINFO CONSUMERS x g',
   'QUEUE.ADD {q} 0 1 0 a 1; QUEUE.CLAIM {q} t 900 9; QUEUE.RENEW {q} 900 a t; QUEUE.ACK {q} a t',
   'QUEUE.ADD {r} 0 1 0 a 1; QUEUE.CLAIM {r} t 900 9; QUEUE.FAIL {r} a t why; QUEUE.JOBS {r} FAILED 9 inf a; QUEUE.RETRY {r} a',
-  'QUEUE.ADDWITH {r} g i REPLACE 0 1 0 b 1; QUEUE.CLAIM {r} t 900 9; QUEUE.RELEASE {r} t 0 b',
+  'QUEUE.ADDWITH {r} g i REPLACE {} 0 1 0 b 1; QUEUE.CLAIM {r} t 900 9; QUEUE.RELEASE {r} t 0 b',
   'QUEUE.SCHEDULE {s} a @daily UTC RUN 1 0 1; QUEUE.SCHEDULES {s} 0; QUEUE.UNSCHEDULE {s} a',
   'QUEUE.COUNTS {r}; QUEUE.REMOVE {r} a',
   'XADD x 1-1 f v; XSETID x 2-0; XDEL x 1-1; XTRIM x MINID 2',

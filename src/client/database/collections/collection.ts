@@ -1,4 +1,4 @@
-import { checkBoolean, checkInteger, checkKey, checkList, checkValue } from '../arguments.js'
+import { checkBoolean, checkInteger, checkList, checkValue } from '../arguments.js'
 import type { Command, RawReply } from '../backend.js'
 import { textOf } from '../bytes.js'
 import type { Bytes } from '../bytes.js'
@@ -10,6 +10,7 @@ import type { Attempt } from '../transactions/attempt.js'
 import { createDirectExecutor, createTransactionExecutor } from '../transactions/executor.js'
 import type { Executor } from '../transactions/executor.js'
 import type { CallOptions, KeyInput, RangeOptions, WriteResult } from '../types.js'
+import { addPrefix } from '../view.js'
 import type { View } from '../view.js'
 
 /** The number of elements that an iteration requests at once. */
@@ -61,7 +62,7 @@ export class Collection<Value, Key, InTransaction extends boolean> {
     return this.executor.write(
       () => {
         const [name, ...rest] = build()
-        return { key, commands: andThen(resolveAll(rest), (words): Command[] => [[name, key, ...words]]) }
+        return { key, name, commands: andThen(resolveAll(rest), (words): Command[] => [[name, key, ...words]]) }
       },
       decode,
       options
@@ -125,7 +126,7 @@ export class Collection<Value, Key, InTransaction extends boolean> {
 }
 
 export const openCollection = <Value, Key>(view: View<Value, Key>, key: KeyInput): Collection<Value, Key, false> =>
-  new Collection(view, checkKey('key', key), createDirectExecutor(view))
+  new Collection(view, addPrefix(view, 'key', key), createDirectExecutor(view))
 
 export const checkMember = (given: unknown): Bytes => checkValue('member', given)
 export const ignoreReply = (): void => {}

@@ -1,5 +1,5 @@
 import type { RawReply } from '../backend.js'
-import { quoteKey } from '../bytes.js'
+import { lossyTextOf, quoteKey } from '../bytes.js'
 import type { Bytes } from '../bytes.js'
 import { asBytes } from '../commands.js'
 import { unchangedError } from '../errors.js'
@@ -28,6 +28,8 @@ export class JobRun {
   /** The job's uid as it is stored. */
   readonly uid: Bytes
   readonly token: string
+  /** The trace context of the call that added the job, as JSON. */
+  readonly carrier: string | undefined
   /** When the last confirmed claim or renewal was sent, by `nowMs`. */
   renewedAtMs: number
   /** Set once the worker has aborted the run. */
@@ -39,11 +41,12 @@ export class JobRun {
 
   /** @param fields the job in the reply of its claim */
   constructor(fields: readonly RawReply[], token: string, claimedAtMs: number) {
-    const [uid, data, failures] = fields
+    const [uid, data, failures, , , , , carrier = null] = fields
     const { signal } = this.#controller
     this.job = Object.assign(decodeIdentity(fields), { data: asBytes(data), attempt: Number(failures) + 1, signal })
     this.uid = asBytes(uid)
     this.token = token
+    this.carrier = carrier === null ? undefined : lossyTextOf(asBytes(carrier))
     this.renewedAtMs = claimedAtMs
   }
 

@@ -33,7 +33,7 @@ export class LeaseKeeper {
     const intervalMs = Math.ceil(this.#leaseMs * RENEW_SHARE)
     const timeoutMs = Math.min(TIMEOUT_MS_DEFAULT, Math.max(RENEW_TIMEOUT_MS_MIN, intervalMs))
     void this.#probe(intervalMs, signal)
-    while (!signal.aborted) await Promise.all([this.#renewAll(timeoutMs), sleep(intervalMs, signal)])
+    while (!signal.aborted) await Promise.all([this.renewAll(timeoutMs), sleep(intervalMs, signal)])
     this.#cancelCheck()
   }
 
@@ -87,7 +87,7 @@ export class LeaseKeeper {
     })
   }
 
-  async #renewAll(timeoutMs: number): Promise<void> {
+  async renewAll(timeoutMs = TIMEOUT_MS_DEFAULT): Promise<void> {
     const runs = [...this.#runs].filter(({ aborted }) => aborted === undefined)
     if (runs.length === 0) return
     const sentMs = nowMs()

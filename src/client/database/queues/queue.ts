@@ -12,15 +12,17 @@ import {
   parseRequestOptions
 } from '../arguments.js'
 import type { Command } from '../backend.js'
+import { bytesOf } from '../bytes.js'
 import type { Bytes } from '../bytes.js'
 import { asArray, asBytes, commandError, runCommands } from '../commands.js'
 import type { Encoding } from '../encodings.js'
 import { randomId } from '../lock-queue.js'
 import { andThen, resolveAll } from '../maybe-promise.js'
 import { wallMs } from '../time.js'
+import { encodeCarrier } from '../tracing.js'
 import type { Attempt, Write } from '../transactions/attempt.js'
 import { createDirectExecutor, createTransactionExecutor } from '../transactions/executor.js'
-import type { Executor } from '../transactions/executor.js'
+import type { Executor, NamedWrite } from '../transactions/executor.js'
 import type { Transaction } from '../transactions/transaction.js'
 import type { CallOptions } from '../types.js'
 import type { View } from '../view.js'
@@ -76,6 +78,7 @@ interface Addition<Result> {
  */
 export class Queue<Data = unknown, Input = Data, Tx = Transaction> {
   readonly #view: View<unknown, unknown>
+  readonly #name: string
   readonly #prefix: string
   readonly #encoding: Encoding<Data>
   readonly #executor: Executor<false>
@@ -83,7 +86,8 @@ export class Queue<Data = unknown, Input = Data, Tx = Transaction> {
   /** @internal */
   constructor(view: View<unknown, unknown>, name: string, encoding: Encoding<Data>) {
     this.#view = view
-    this.#prefix = buildPrefix(checkText('name', name, NAME_BYTES_MAX))
+    this.#name = name
+    this.#prefix = view.prefix + buildPrefix(checkText('name', name, NAME_BYTES_MAX - bytesOf(view.prefix).length))
     this.#encoding = encoding
     this.#executor = createDirectExecutor(view)
   }
@@ -94,12 +98,12 @@ export class Queue<Data = unknown, Input = Data, Tx = Transaction> {
    * @throws {GoKeyDbError} `invalid_argument` if the data does not fit the schema
    */
   add(data: Input, options?: AddOptions): Promise<AddResult> {
-    return this.#send(() => this.#prepareOne(data, options), options)
+    return this.#send('queue.add', () => this.#prepareOne(data, options), options)
   }
 
   /** Adds up to 1,000 jobs atomically, in their order. @returns their ids */
   addMany(items: Iterable<Input>, options?: JobOptions): Promise<string[]> {
-    return this.#send(() => this.#prepareMany(items, options), options)
+    return this.#send('queue.addMany', () => this.#prepareMany(items, options), options)
   }
 
   /**
@@ -108,7 +112,7 @@ export class Queue<Data = unknown, Input = Data, Tx = Transaction> {
    * @throws {GoKeyDbError} `invalid_argument` for a pattern or time zone that is invalid or has no occurrence
    */
   schedule(id: string, options: ScheduleOptions<Input>): Promise<AddResult> {
-    return this.#send(() => this.#prepareSchedule(id, options), options)
+    return this.#send('queue.schedule', () => this.#prepareSchedule(id, options), options)
   }
 
   /** Deletes a schedule. The job of an occurrence that has already passed stays. @returns whether it existed */
@@ -139,7 +143,7 @@ export class Queue<Data = unknown, Input = Data, Tx = Transaction> {
     checkFunction('handler', handler)
     const decodeAndHandle = async (job: Job<Bytes>, tx: unknown): Promise<unknown> =>
       handler({ ...job, data: await this.#encoding.decode(job.data, job.id) }, tx as Tx)
-    return new QueueWorker(this.#view, this.#prefix, decodeAndHandle, options)
+    return new QueueWorker(this.#view, { name: this.#name, prefix: this.#prefix }, decodeAndHandle, options)
   }
 
   /** Counts the jobs in each state. */
@@ -190,7 +194,7 @@ export class Queue<Data = unknown, Input = Data, Tx = Transaction> {
   '~bind'(attempt: unknown): TransactionQueue<Input> {
     const executor = createTransactionExecutor(attempt as Attempt, this.#view)
     const buffer = <Result>({ write, result }: Addition<Result>, { signal, timeout }: CallOptions = {}): Result => {
-      if (write !== undefined) executor.write(() => write, Number, { signal, timeout })
+      if (write !== undefined) executor.write(() => ({ ...write, name: '' }), Number, { signal, timeout })
       return result
     }
     return {
@@ -200,20 +204,25 @@ export class Queue<Data = unknown, Input = Data, Tx = Transaction> {
     }
   }
 
-  #change(name: string, id: string): Write {
-    return { key: `${this.#prefix}state`, commands: [[name, this.#prefix, checkKey('id', id)]] }
+  #change(name: string, id: string): NamedWrite {
+    return { key: `${this.#prefix}state`, name, commands: [[name, this.#prefix, checkKey('id', id)]] }
   }
 
   /** Bypasses the executor, for which a lost reply is an error: the ids are known without one. */
-  #send<Result>(prepare: () => Addition<Result>, options: CallOptions | undefined): Promise<Result> {
-    return this.#view.handle.call(async () => {
-      const [{ write, result }, checked] = [prepare(), parseRequestOptions(options ?? {})]
-      if (write === undefined) return result
-      const request = { commands: await write.commands, isReadOnly: false, toError: write.toError }
-      const replies = await runCommands(this.#view, request, checked)
-      write.onCommitted?.(replies?.[0])
-      return result
-    })
+  #send<Result>(operation: string, prepare: () => Addition<Result>, options: CallOptions | undefined): Promise<Result> {
+    return this.#view.handle.call(
+      async () => {
+        const [{ write, result }, checked] = [prepare(), parseRequestOptions(options ?? {})]
+        if (write === undefined) return result
+        const request = { commands: await write.commands, isReadOnly: false, toError: write.toError }
+        const replies = await runCommands(this.#view, request, checked)
+        write.onCommitted?.(replies?.[0])
+        return result
+      },
+      operation,
+      this.#view.database,
+      this.#prefix
+    )
   }
 
   #prepareOne(data: Input, options: AddOptions | undefined): Addition<AddResult> {
@@ -242,6 +251,7 @@ export class Queue<Data = unknown, Input = Data, Tx = Transaction> {
       checkName('options.group', group),
       checkName('options.id', id),
       checkChoice('options.ifWaiting', ifWaiting, ['keep', 'replace', 'debounce']) ?? 'keep',
+      encodeCarrier(this.#name),
       String(checkMs('options.delay', delay, 0, TIME_MS_MAX)),
       ...encodeRetries(rest)
     ]

@@ -2,20 +2,12 @@
 import type { RawReply } from '../backend.js'
 import { lossyTextOf } from '../bytes.js'
 import { asArray, asBytes } from '../commands.js'
+import { jsonOrText } from '../encodings.js'
 import type { AddResult, JobCounts, JobIdentity, ListedJob, Schedule } from './types.js'
 
 const textOf = (reply: RawReply | undefined): string => lossyTextOf(asBytes(reply))
 const optionalText = (reply: RawReply = null): string | undefined => (reply === null ? undefined : textOf(reply))
 const optionalNumber = (reply: RawReply = null): number | undefined => (reply === null ? undefined : Number(reply))
-
-function decodeData(reply: RawReply | undefined): unknown {
-  const text = textOf(reply)
-  try {
-    return JSON.parse(text)
-  } catch {
-    return text
-  }
-}
 
 export const decodeStatus = optionalText as (reply: RawReply | undefined) => AddResult['status']
 
@@ -34,7 +26,7 @@ export function decodeIdentity([rawUid, , , addedAt, id, group, scheduledAt]: re
 export function decodeListedJob(reply: RawReply): ListedJob {
   const fields = asArray(reply)
   const [, data, attempts, , , , , at, error] = fields
-  const rest = { data: decodeData(data), attempts: Number(attempts), error: optionalText(error) }
+  const rest = { data: jsonOrText(asBytes(data)), attempts: Number(attempts), error: optionalText(error) }
   return { ...decodeIdentity(fields), ...rest, at: Number(textOf(at)) }
 }
 
@@ -46,7 +38,7 @@ export function decodeSchedule(reply: RawReply): Schedule {
     cron: every === undefined ? textOf(timing) : undefined,
     timezone: textOf(timezone) || undefined,
     every,
-    data: decodeData(data),
+    data: jsonOrText(asBytes(data)),
     missed: textOf(missed) as Schedule['missed'],
     attempts: Number(attempts),
     backoff: Number(backoff),

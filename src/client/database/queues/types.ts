@@ -31,7 +31,7 @@ export interface AddOptions extends JobOptions {
   readonly id?: string | undefined
   /**
    * What happens if a job with this `id` has not started yet. `keep`, the default: it stays, and none is added.
-   * `replace`: the new job takes its place and due time. `debounce`: likewise, but the `delay` begins again.
+   * `replace`: the new job takes its due time, and its place in their group. `debounce`: likewise, but the `delay` begins again.
    */
   readonly ifWaiting?: 'keep' | 'replace' | 'debounce' | undefined
 }
@@ -54,7 +54,7 @@ export interface ScheduleOptions<Input = unknown> extends RetryOptions {
   readonly timezone?: string | undefined
   /** An interval in ms. The occurrences are its multiples in Unix time, so 3,600,000 means each full hour. */
   readonly every?: number | undefined
-  /** The data of each job. Default: null. */
+  /** The data of each job, up to 16 KiB of JSON. Default: null. */
   readonly data?: Input
   /**
    * What becomes of occurrences that pass before the previous one's job has ended, as in an outage. `run`, the default:

@@ -8,6 +8,7 @@ import { asArray, commandError, runCommands } from '../commands.js'
 import { closedError, GoKeyDbError, isStoreFault } from '../errors.js'
 import { randomId } from '../lock-queue.js'
 import { after, afterTick, backoffMs, linkSignals, nowMs, onAbort, sleep } from '../time.js'
+import { decodeCarrier, JOBS } from '../tracing.js'
 import type { Attempt } from '../transactions/attempt.js'
 import { runTransaction } from '../transactions/run-transaction.js'
 import type { View } from '../view.js'
@@ -33,6 +34,7 @@ const permanentErrorDelay = exponentialDelays(1000, 30_000)
 /** Runs the jobs of a queue until it is closed, also through outages. `queue.work` starts one. */
 export class QueueWorker implements AsyncDisposable {
   readonly #view: View<unknown, unknown>
+  readonly #name: string
   readonly #prefix: string
   readonly #handler: (job: Job<Bytes>, tx: unknown) => Promise<unknown>
   readonly #concurrency: number
@@ -56,13 +58,14 @@ export class QueueWorker implements AsyncDisposable {
   /** @internal */
   constructor(
     view: View<unknown, unknown>,
-    prefix: string,
+    { name, prefix }: { readonly name: string; readonly prefix: string },
     handler: (job: Job<Bytes>, tx: unknown) => Promise<unknown>,
     options: WorkOptions | undefined
   ) {
     const given = checkOptions(options, ['concurrency', 'lease', 'timeout', 'grace', 'onError', 'signal'])
     if (given.onError !== undefined) checkFunction('options.onError', given.onError)
     this.#view = view
+    this.#name = name
     this.#prefix = prefix
     this.#handler = handler
     this.#concurrency = checkInteger('options.concurrency', given.concurrency ?? 1, 1, CONCURRENCY_MAX)
@@ -94,7 +97,8 @@ export class QueueWorker implements AsyncDisposable {
     const { workers, backend } = this.#view.handle
     workers.add(this)
     onAbort(this.#stopping.signal, () => void this.#stop())
-    backend.onClockAdvance?.(() => this.#requestClaim(), this.#stopping.signal)
+    // The claim would otherwise take over this worker's own leases, which the test clock has ended.
+    backend.onClockAdvance?.(() => void this.#leases.renewAll().then(() => this.#requestClaim()), this.#stopping.signal)
     const renewing = this.#leases.run(this.#ended.signal)
     void this.#repeat(() => this.#watch())
     await this.#repeat(() => this.#claimOrWait())
@@ -178,7 +182,10 @@ export class QueueWorker implements AsyncDisposable {
       if (!(error instanceof GoKeyDbError) || error.outcome === 'unchanged' || isFinal(error)) throw error
       this.#report(error)
     })
-    if (reply === undefined) return void this.#timer.request()
+    if (reply === undefined) {
+      this.#timer.request()
+      return undefined
+    }
     const [waitMs, jobs, timeMs] = asArray(reply)
     this.#timer.onClaimed(Number(waitMs), asArray(jobs).length, Number(timeMs))
     return asArray(jobs)
@@ -189,14 +196,17 @@ export class QueueWorker implements AsyncDisposable {
     const [{ faultCount }, { signal }] = [handle, this.#releasing]
     this.#runCount++
     this.#leases.add(run)
+    const commit = (): Promise<void> =>
+      runTransaction(this.#view, (tx, attempt) => this.#runHandler(run, tx, attempt), { signal })
     try {
-      await runTransaction(this.#view, (tx, attempt) => this.#runHandler(run, tx, attempt), { signal })
+      if (JOBS?.hasSubscribers !== true) await commit()
+      else await JOBS.tracePromise(commit, { queue: this.#name, job: run.job, carrier: decodeCarrier(run.carrier) })
       this.#faultySinceMs = undefined
       this.#leases.delete(run)
     } catch (error) {
       this.#leases.delete(run)
       // The type of an error does not tell whose store it is from: the handler may use another cluster.
-      await this.#endUnfinished(run, error, handle.faultCount > faultCount && isCausedByStoreFault(error))
+      await this.#endUnfinished(run, error, handle.faultCount > faultCount && examine(error).isStoreFault)
     }
     this.#runCount--
     this.#wake()
@@ -221,7 +231,7 @@ export class QueueWorker implements AsyncDisposable {
     const { error, usesAttempt } = run.aborted ?? { error: thrown, usesAttempt: !isStoreAtFault }
     this.#report(error, job)
     await run.end()
-    if (usesAttempt) return this.#endRuns('QUEUE.FAIL', [uid, token, formatFailure(error)])
+    if (usesAttempt) return this.#endRuns('QUEUE.FAIL', [uid, token, examine(error).message])
     // The job and its share of the concurrency both wait, so that a full disk does not run handlers in a loop.
     const delayMs = run.aborted === undefined ? this.#faultDelayMs() : 0
     await this.#endRuns('QUEUE.RELEASE', [token, String(delayMs), uid])
@@ -280,16 +290,17 @@ export class QueueWorker implements AsyncDisposable {
 /** Whether no later request can succeed. */
 const isFinal = (error: unknown): boolean => error instanceof GoKeyDbError && ['crashed', 'closed'].includes(error.code)
 
-function isCausedByStoreFault(error: unknown): boolean {
-  for (let left = CAUSE_COUNT_MAX; left > 0 && typeof error === 'object' && error !== null; left--) {
-    if (isStoreFault(error)) return true
-    error = (error as Error).cause
+/** Inspects what a handler has thrown, whose getters may throw too. */
+function examine(thrown: unknown): { readonly message: string; readonly isStoreFault: boolean } {
+  try {
+    const message = (thrown as { readonly message?: unknown } | null | undefined)?.message ?? thrown
+    const causes = [thrown]
+    while (causes.length < CAUSE_COUNT_MAX) causes.push((causes.at(-1) as Error | undefined)?.cause)
+    return {
+      message: (typeof message === 'string' ? message : describe(thrown)).slice(0, MESSAGE_LENGTH_MAX).toWellFormed(),
+      isStoreFault: causes.some(isStoreFault)
+    }
+  } catch {
+    return { message: 'an error that cannot be read', isStoreFault: false }
   }
-  return false
-}
-
-/** The stored message of whatever a handler has thrown. */
-function formatFailure(error: unknown): string {
-  const message = (error as { readonly message?: unknown } | null | undefined)?.message ?? error
-  return (typeof message === 'string' ? message : describe(error)).slice(0, MESSAGE_LENGTH_MAX).toWellFormed()
 }

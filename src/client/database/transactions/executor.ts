@@ -9,6 +9,9 @@ import type { Scope } from '../view.js'
 import { readAfterWrite } from './attempt.js'
 import type { Attempt, ReadCommand, Write } from './attempt.js'
 
+/** `name` is its operation in traces. */
+export type NamedWrite = Write & { readonly name: string }
+
 type Decode<Result> = (reply: RawReply) => MaybePromise<Result>
 
 /**
@@ -25,7 +28,7 @@ export interface Executor<InTransaction extends boolean> {
   ): Promise<Result>
   /** @param decode gets the reply of the last command */
   write<Result>(
-    build: () => Write,
+    build: () => NamedWrite,
     decode: Decode<Result>,
     options: CallOptions | undefined
   ): WriteResult<InTransaction, Result>
@@ -42,9 +45,10 @@ const parseOptions = (options: CallOptions | undefined): RequestOptions =>
 
 /** Sends each operation as a request of its own. */
 export function createDirectExecutor(scope: Scope): Executor<false> {
-  const write: Executor<false>['write'] = (build, decode, options) =>
-    scope.handle.call(async () => {
-      const { commands, toError } = build()
+  const { handle, database } = scope
+  const write: Executor<false>['write'] = async (build, decode, options) => {
+    const { key, name, commands, toError } = build()
+    const send = async (): Promise<Awaited<ReturnType<typeof decode>>> => {
       const request = { commands: await commands, isReadOnly: false, toError }
       const reply = (await runCommands(scope, request, parseOptions(options)))?.at(-1)
       if (reply === undefined) throw resultLost()
@@ -53,15 +57,21 @@ export function createDirectExecutor(scope: Scope): Executor<false> {
       } catch (error) {
         throw resultLost(`${messageOf(error)}; the undecoded result is in cause.reply`, { reply, error })
       }
-    })
+    }
+    return await handle.call(send, name, database, key)
+  }
   return {
-    read: (build, decode, options) =>
-      scope.handle.call(async () => {
-        const replies = await runCommands(scope, { commands: [build()], isReadOnly: true }, parseOptions(options))
-        return decode(replies![0] ?? null)
-      }),
+    async read(build, decode, options) {
+      const command = build()
+      const send = async (): Promise<Awaited<ReturnType<typeof decode>>> => {
+        const replies = await runCommands(scope, { commands: [command], isReadOnly: true }, parseOptions(options))
+        return await decode(replies![0] ?? null)
+      }
+      return await handle.call(send, command[0], database, command[1])
+    },
     write,
-    pop: ({ peek, remove }, decode, options) => write(() => ({ key: peek[1], commands: [remove] }), decode, options)
+    pop: ({ peek, remove }, decode, options) =>
+      write(() => ({ key: peek[1], name: remove[0], commands: [remove] }), decode, options)
   }
 }
 

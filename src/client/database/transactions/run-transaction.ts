@@ -22,11 +22,11 @@ export async function runTransaction<Value, Input, Result>(
   body: (tx: Transaction<Value, Input>, attempt: Attempt) => Result | Promise<Result>,
   options: FenceOptions | undefined
 ): Promise<Result> {
-  const { handle, database, encoding } = view
+  const { handle, database } = view
   const given = checkOptions(options, ['signal', 'timeout', 'fence'])
   const requestOptions = parseRequestOptions(given)
   const { signal, timeoutMs = handle.backend.timeoutMs ?? TIMEOUT_MS_DEFAULT } = requestOptions
-  const fences = fenceChecks(database, given)
+  const fences = fenceChecks(view, given)
   const updates = handle.updates()
 
   /** @returns undefined after a conflict */
@@ -35,7 +35,7 @@ export async function runTransaction<Value, Input, Result>(
     let result: Result
     try {
       // Once the database is closing, the callback gets a timeout, because it may be waiting for `close` itself.
-      const running = within(body(new Transaction(attempt, encoding), attempt), timeoutMs, closedError, handle.closing)
+      const running = within(body(new Transaction(attempt, view), attempt), timeoutMs, closedError, handle.closing)
       result = await abortable(running, signal, (aborted) => abortError(aborted, 'unchanged'))
       attempt.end()
       await attempt.checkAwaited()

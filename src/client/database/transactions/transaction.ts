@@ -1,24 +1,16 @@
-import {
-  checkAmount,
-  checkKey,
-  checkList,
-  checkOptions,
-  invalidArgument,
-  mustBe,
-  parseExpiry,
-  parseTtl
-} from '../arguments.js'
+import { checkAmount, checkList, checkOptions, invalidArgument, mustBe, parseExpiry, parseTtl } from '../arguments.js'
 import { parseSetExpiry } from '../atomic.js'
 import type { Command, Expiry } from '../backend.js'
 import { identityOf, quoteKey, textOf } from '../bytes.js'
 import type { Bytes } from '../bytes.js'
-import { asBytes } from '../commands.js'
-import type { Encoding } from '../encodings.js'
+import { asBytes, decodeReply, parseCommand } from '../commands.js'
 import { unchangedError } from '../errors.js'
 import { andThen } from '../maybe-promise.js'
-import type { ExpiryOptions, KeyInput, SetExpiryOptions } from '../types.js'
+import type { CommandArgument, ExpiryOptions, KeyInput, Reply, SetExpiryOptions } from '../types.js'
+import { addPrefix } from '../view.js'
+import type { View } from '../view.js'
 import { readAfterWrite } from './attempt.js'
-import type { Attempt, Write } from './attempt.js'
+import type { Attempt, ReadCommand, Write } from './attempt.js'
 
 /** What `tx.with` accepts: a view of the database, a collection or a queue. `Bound` is what it returns. */
 export interface Transactional<Bound> {
@@ -34,12 +26,12 @@ const EXPIRY = ['ttl', 'expiresAt'] as const
  */
 export class Transaction<Value = string, Input = Value> {
   readonly #attempt: Attempt
-  readonly #encoding: Encoding<Value>
+  readonly #view: View<Value, unknown>
 
   /** @internal */
-  constructor(attempt: Attempt, encoding: Encoding<Value>) {
+  constructor(attempt: Attempt, view: View<Value, unknown>) {
     this.#attempt = attempt
-    this.#encoding = encoding
+    this.#view = view
   }
 
   /**
@@ -58,7 +50,7 @@ export class Transaction<Value = string, Input = Value> {
    */
   get(key: KeyInput): Promise<Value | undefined> {
     return this.#attempt.track(async () => {
-      const checked = checkKey('key', key)
+      const checked = addPrefix(this.#view, 'key', key)
       const writeCount = this.#attempt.writesOf(checked).length
       const stored = await this.#applyWrites(checked, writeCount, async () => {
         const reply = await this.#attempt.read(['GET', checked])
@@ -66,9 +58,12 @@ export class Transaction<Value = string, Input = Value> {
       })
       if (stored === undefined) return undefined
       // Bytes are copied, because the caller may change them.
-      const value = await this.#encoding.decode(typeof stored === 'string' ? stored : new Uint8Array(stored), checked)
+      const value = await this.#view.encoding.decode(
+        typeof stored === 'string' ? stored : new Uint8Array(stored),
+        checked
+      )
       if (this.#attempt.writesOf(checked).length === writeCount)
-        this.#attempt.decodedValues.set(identityOf(checked), { encoding: this.#encoding, stored })
+        this.#attempt.decodedValues.set(identityOf(checked), { encoding: this.#view.encoding, stored })
       return value
     })
   }
@@ -81,7 +76,7 @@ export class Transaction<Value = string, Input = Value> {
   /** Whether a key exists after this transaction's own writes. */
   has(key: KeyInput): Promise<boolean> {
     return this.#attempt.track(async () => {
-      const checked = checkKey('key', key)
+      const checked = addPrefix(this.#view, 'key', key)
       // Only the presence matters, so any value to which `incr` can add will do.
       const value = await this.#applyWrites(checked, this.#attempt.writesOf(checked).length, async () =>
         (await this.#attempt.read(['EXISTS', checked])) === 0 ? undefined : '0'
@@ -95,11 +90,11 @@ export class Transaction<Value = string, Input = Value> {
    * strips are kept, as in `db.update`. To drop them, delete the key first.
    */
   set(key: KeyInput, value: Input, options?: SetExpiryOptions): void {
-    const checked = checkKey('key', key)
+    const checked = addPrefix(this.#view, 'key', key)
     const expiry = expiryArguments(parseSetExpiry(checkOptions(options, EXPIRY)))
     const before = this.#attempt.decodedValues.get(identityOf(checked))
-    const replaced = before?.encoding === this.#encoding ? before.stored : undefined
-    const encoded = this.#encoding.encode('value', value, replaced)
+    const replaced = before?.encoding === this.#view.encoding ? before.stored : undefined
+    const encoded = this.#view.encoding.encode('value', value, replaced)
     const commands = andThen(encoded, (bytes): Command[] => [['SET', checked, bytes, ...expiry]])
     this.#attempt.write({ key: checked, commands, apply: () => encoded })
     if (replaced === undefined) this.#attempt.decodedValues.delete(identityOf(checked))
@@ -107,14 +102,14 @@ export class Transaction<Value = string, Input = Value> {
 
   /** Deletes a key of any type. */
   delete(key: KeyInput): void {
-    const checked = checkKey('key', key)
+    const checked = addPrefix(this.#view, 'key', key)
     this.#attempt.write({ key: checked, commands: [['DEL', checked]], apply: () => undefined })
     this.#attempt.decodedValues.delete(identityOf(checked))
   }
 
   /** Adds to a counter, as `db.incr` does. It reads nothing, and so causes this transaction no conflict. */
   incr(key: KeyInput, by: number | bigint = 1, options?: ExpiryOptions): void {
-    const checked = checkKey('key', key)
+    const checked = addPrefix(this.#view, 'key', key)
     const amount = checkAmount(by)
     const expiry = parseExpiry(checkOptions(options, EXPIRY))
     const commands: Command[] = [['INCRBY', checked, String(amount)]]
@@ -129,15 +124,43 @@ export class Transaction<Value = string, Input = Value> {
 
   /** Lets a key of any type expire `ttl` ms after the commit. */
   expire(key: KeyInput, ttl: number): void {
-    const checked = checkKey('key', key)
+    const checked = addPrefix(this.#view, 'key', key)
     const command: Command = ['PEXPIRE', checked, String(parseTtl('ttl', ttl).ms)]
     this.#attempt.write({ key: checked, commands: [command], apply: (readBefore) => readBefore() })
   }
 
   /** Removes the expiry of a key of any type. */
   persist(key: KeyInput): void {
-    const checked = checkKey('key', key)
+    const checked = addPrefix(this.#view, 'key', key)
     this.#attempt.write({ key: checked, commands: [['PERSIST', checked]], apply: (readBefore) => readBefore() })
+  }
+
+  /**
+   * Adds a Redis command to the commit: `tx.command(['XADD', 'audit', '*', 'action', 'closed'])`. If it fails, nothing
+   * is written. Its keys cannot be read afterwards in this transaction.
+   * @throws {GoKeyDbError} `invalid_argument` for a command that only reads, and as `db.command` does
+   */
+  command(words: readonly CommandArgument[]): void {
+    const { command, kind } = parseCommand(this.#view, words)
+    if (kind === 'read') throw invalidArgument('command', 'only reads; use tx.query to get its reply')
+    const [, key = '', ...rest] = command
+    this.#attempt.write({ key, commands: [command] })
+    // Any argument of such a command may be a key that it changes.
+    if (kind === 'other') for (const other of rest) this.#attempt.write({ key: other, commands: [] })
+  }
+
+  /**
+   * Runs a Redis command that reads one key: `await tx.query(['XLEN', 'audit'])`. The commit checks that key too.
+   * @throws {GoKeyDbError} `invalid_argument` for any other command, or if this transaction has written the key
+   */
+  query(words: readonly CommandArgument[]): Promise<Reply> {
+    return this.#attempt.track(async () => {
+      const { command, kind } = parseCommand(this.#view, words)
+      if (kind !== 'read')
+        throw invalidArgument('command', 'is not known to read a single key; use tx.command to write')
+      if (this.#attempt.writesOf(command[1]!).length > 0) throw readAfterWrite(command[1]!)
+      return decodeReply(this.#view, await this.#attempt.read(command as ReadCommand))
+    })
   }
 
   /** @internal Only JavaScript callers see this. */

@@ -75,9 +75,9 @@ export function claim(queue: JobQueue, [token = '', lease, count]: Args, context
     if (data === undefined) orphans.push(uid)
     else {
       const state = queue.readState(uid)
-      const { failures = 0, addedAt, id = null, group = null, scheduledAt = null } = state
+      const { failures = 0, addedAt, id = null, group = null, scheduledAt = null, carrier = null } = state
       claimed.push([uid, { ...state, token }])
-      page.push([uid, data, failures, addedAt, id, group, scheduledAt])
+      page.push([uid, data, failures, addedAt, id, group, scheduledAt, carrier])
     }
   }
   if (rank > 0) waiting.deleteAt(0, rank)

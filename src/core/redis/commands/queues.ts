@@ -14,12 +14,15 @@ import { acknowledge, claim, fail, PAGE_BYTES, PAGE_JOB_COUNT_MAX, parseMs, rele
 
 /** The limit of an id, a group, a cron pattern and a time zone. */
 const NAME_BYTES_MAX = 256
+const CARRIER_BYTES_MAX = 1024
+/** A claim may end the jobs of 256 schedules, and copy the data of each. That must fit into a step. */
+const SCHEDULE_DATA_BYTES_MAX = 16 * 1024
 
 const parseCount = (arg: ByteString | undefined, max = Number.MAX_SAFE_INTEGER): number =>
   Math.min(max, atLeast(1, arg, NOT_AN_INTEGER))
 
-function parseName(arg: ByteString = ''): ByteString {
-  if (arg.length > NAME_BYTES_MAX) throw new CommandError(`LIMIT a name may have at most ${NAME_BYTES_MAX} bytes`)
+function parseName(arg: ByteString = '', bytesMax = NAME_BYTES_MAX): ByteString {
+  if (arg.length > bytesMax) throw new CommandError(`LIMIT this argument may have at most ${bytesMax} bytes`)
   return arg
 }
 
@@ -56,16 +59,23 @@ function findUnstarted(queue: JobQueue, id: ByteString): { uid: ByteString; set:
   return (queue.readState(uid).failures ?? 0) === 0 ? { uid, set } : undefined
 }
 
-function addWith(queue: JobQueue, [groupText, idText, mode, ...rest]: Args): Reply {
+function addWith(queue: JobQueue, [groupText, idText, mode, carrierText, ...rest]: Args): Reply {
   const [group, id] = [parseName(groupText) || undefined, parseName(idText) || undefined]
+  const carrier = parseName(carrierText, CARRIER_BYTES_MAX) || undefined
   const ifWaiting = parseChoice(mode, ['keep', 'replace', 'debounce'])
   const { jobs, state, dueMs } = parseJobs(queue, rest)
   if (id !== undefined && jobs.size > 1) throw new CommandError(SYNTAX)
   const old = id === undefined ? undefined : findUnstarted(queue, id)
   if (jobs.size === 0 || (old !== undefined && ifWaiting === 'keep')) return 'kept'
   const keptDueMs = ifWaiting === 'replace' ? old?.set.scoreOf(old.uid) : undefined
+  const added = { jobs, state: { ...state, id, group, carrier }, dueMs: keptDueMs ?? dueMs }
+  if (old !== undefined && queue.readState(old.uid).group === group) {
+    queue.jobs.setAll(jobs)
+    queue.replace(old.uid, old.set, [...jobs.keys()][0]!, added.state, added.dueMs)
+    return 'replaced'
+  }
   if (old !== undefined) queue.delete(old.uid, old.set, queue.readState(old.uid))
-  store(queue, { jobs, state: { ...state, id, group }, dueMs: keptDueMs ?? dueMs })
+  store(queue, added)
   return old === undefined ? 'added' : 'replaced'
 }
 
@@ -112,7 +122,10 @@ function schedule(queue: JobQueue, [name, timing, timezone, missed, attempts, ba
     since: queue.timeMs,
     data
   }
-  const next = nextOccurrence(given, queue.timeMs)
+  const next =
+    data.length > SCHEDULE_DATA_BYTES_MAX
+      ? 'its data has more than 16 KiB; store that under a key'
+      : nextOccurrence(given, queue.timeMs)
   if (typeof next === 'string') throw new CommandError(`ERR invalid schedule: ${next}`)
   const stored = queue.schedules.get(id)
   const old = stored === undefined ? undefined : parseSchedule(stored)
@@ -203,7 +216,12 @@ const JOBS = 'delay attempts backoff uid data [uid data ...]'
 
 export const QUEUE_COMMANDS: readonly Command[] = [
   write(`QUEUE.ADD prefix ${JOBS}`, -7, 'Adds the jobs whose uids are new', add),
-  write(`QUEUE.ADDWITH prefix group id KEEP|REPLACE|DEBOUNCE ${JOBS}`, -10, 'Adds jobs with a group or an id', addWith),
+  write(
+    `QUEUE.ADDWITH prefix group id KEEP|REPLACE|DEBOUNCE carrier ${JOBS}`,
+    -11,
+    'Adds jobs with a group or an id',
+    addWith
+  ),
   write('QUEUE.CLAIM prefix token lease count', 5, 'Leases jobs that are due', claim),
   write('QUEUE.RENEW prefix lease uid token [uid token ...]', -5, 'Renews the leases of jobs', renew),
   write('QUEUE.ACK prefix uid token', 4, 'Completes a leased job', acknowledge),

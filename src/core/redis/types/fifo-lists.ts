@@ -39,6 +39,10 @@ export class FifoLists {
     return position
   }
 
+  insert(list: ByteString, position: number, item: ByteString): void {
+    this.#set.setAll(new Map([[memberOf(list, position, item), 0]]))
+  }
+
   delete(list: ByteString, position: number, item: ByteString): void {
     this.#set.delete(memberOf(list, position, item))
   }

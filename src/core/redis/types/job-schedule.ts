@@ -42,9 +42,15 @@ export function nextOccurrence({ timing, timezone }: JobSchedule, afterMs: numbe
     if (/^[1-9]\d*$/.test(timing)) nextMs = (Math.floor(afterMs / Number(timing)) + 1) * Number(timing)
     // Croner would take a text with a colon for a single date.
     else if (timing.includes(':')) return 'a cron pattern has five fields, or six with the seconds'
-    else nextMs = new Cron(timing, { timezone: timezone || 'UTC' }).nextRun(new Date(afterMs))?.getTime()
+    else
+      nextMs = new Cron(timing, { timezone: timezone || 'UTC', fixedTimeRule: 'no-wildcard' })
+        .nextRun(new Date(afterMs))
+        ?.getTime()
   } catch (error) {
-    return (error as Error).message.replace(/[^ -~]/g, '?')
+    const { message } = error as Error
+    return message.startsWith('CronDate')
+      ? 'the time zone is not one of IANA, such as Europe/Berlin'
+      : message.replace(/[^ -~]/g, '?')
   }
   return nextMs !== undefined && nextMs > afterMs && nextMs <= TIME_MS_MAX ? nextMs : 'it has no further occurrence'
 }

@@ -15,6 +15,8 @@ export interface JobState {
   readonly schedule?: ByteString | undefined
   /** The time of the occurrence that this job stands for. */
   readonly scheduledAt?: number | undefined
+  /** The trace context of the call that added the job. */
+  readonly carrier?: ByteString | undefined
   /** The job's position in each of its FIFO lists. */
   readonly position?: number | undefined
   readonly failures?: number | undefined
@@ -60,6 +62,7 @@ export function parseJobState(text: ByteString): JobState {
     group: asBytes(fields.group),
     schedule: asBytes(fields.schedule),
     scheduledAt: asCount(fields.scheduledAt),
+    carrier: asBytes(fields.carrier),
     position: asCount(fields.position),
     failures: asCount(fields.failures),
     token: asBytes(fields.token),

@@ -117,7 +117,7 @@ export const messages: Workload = async (run) => {
   const read = async (): Promise<void> => {
     for await (const { type, value } of subscription)
       if (type === 'gap') history.gapsMs.push(performance.now())
-      else history.receive(value)
+      else history.receive(value!)
   }
   read().catch(run.fail)
   return pace(run, 'publications', {
