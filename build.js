@@ -13,7 +13,15 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, s
 const STAMPS = 'dist/sources.json'
 const SETTINGS = ['build.js', 'tsconfig.json', 'package-lock.json']
 /** The modules of `src` that applications import, by their names in `dist/lib`. */
-const LIBRARY_ENTRIES = { index: 'index', client: 'client', testing: 'testing', level: 'client/level/index' }
+const LIBRARY_ENTRIES = {
+  index: 'index',
+  client: 'client',
+  testing: 'testing',
+  level: 'client/level/index',
+  ...Object.fromEntries(
+    ['express-session', 'express-rate-limit', 'keyv'].map((name) => [name, `client/stores/${name}`])
+  )
+}
 
 const has = (flag) => process.argv.includes(flag)
 const say = (text) => process.stderr.write(`${text}\n`)
@@ -113,7 +121,7 @@ const CACHED_GLOBALS = 'const { Buffer: $Buffer, performance: $performance, proc
  * with the command line, its calls between them would cost a set about 3 %.
  */
 const programOptions = () =>
-  ['program', 'worker', 'start-node', 'program-worker'].map((entry) => ({
+  ['program', 'worker', 'start-node', 'program-worker', 'backup-worker'].map((entry) => ({
     ...NODE_OPTIONS,
     entryPoints: [`dist/src/app/${entry}.js`],
     chunkNames: `${entry}-[hash]`,
@@ -156,7 +164,10 @@ const packageOptions = () => [
     ...NODE_OPTIONS,
     entryPoints: [
       ...Object.entries(LIBRARY_ENTRIES).map(([out, source]) => ({ in: `dist/src/${source}.js`, out })),
-      ...['main', 'app/worker', 'app/program-worker'].map((out) => ({ in: `dist/src/${out}.js`, out })),
+      ...['main', 'app/worker', 'app/program-worker', 'app/backup-worker'].map((out) => ({
+        in: `dist/src/${out}.js`,
+        out
+      })),
       { in: 'dist/sim/main.js', out: 'sim' }
     ],
     chunkNames: 'app/[name]-[hash]',
@@ -166,11 +177,20 @@ const packageOptions = () => [
   { ...reportOptions()[0], entryNames: 'script/main' }
 ]
 
-/** File tracers follow this import, which never runs. For bundlers, `imports` in package.json makes it empty. */
-const TRACER_HINT = "if (globalThis.GOKEYDB_NEVER_SET) import('#traced-files');\n"
+/**
+ * File tracers follow these imports, which never run, and bundlers must not. For bundlers, `imports` in package.json
+ * makes the first one empty. Some tracers have their conditions too, but evaluate the variable of the second.
+ */
+const TRACER_HINT = `if (globalThis.GOKEYDB_NEVER_SET) {
+  import('#traced-files');
+  var $tracedFiles = '../traced-files.js';
+  import(/* webpackIgnore: true */ /* turbopackIgnore: true */ /* @vite-ignore */ $tracedFiles);
+}\n`
 /** The files that are loaded by computed paths, and the ES modules that `require` gets in place of the CommonJS ones. */
 const listTracedFiles = () => [
-  ...['app/worker', 'app/program-worker', ...Object.keys(LIBRARY_ENTRIES)].map((name) => `import './${name}.js'`),
+  ...['app/worker', 'app/program-worker', 'app/backup-worker', ...Object.keys(LIBRARY_ENTRIES)].map(
+    (name) => `import './${name}.js'`
+  ),
   // The tracer of `next build --webpack` follows these packages' `module-sync` exports, which name missing files.
   ...['interface-store', 'interface-datastore', 'datastore-core'].map(
     (name) => `import '../../../${name}/dist/src/index.js'`
@@ -202,7 +222,7 @@ async function finishPackage(folder, [{ metafile }]) {
     if (library.has(file)) {
       // Applications may replace globals, as fake timers do.
       code = code.replace(/\$(Buffer|performance|process)\b/g, 'globalThis.$1')
-      if ('dist/src/embedded/node-thread.js' in inputs) code += TRACER_HINT
+      if ('dist/src/embedded/start-worker.js' in inputs) code += TRACER_HINT
       writeFileSync(file.replace(/js$/, 'cjs'), await convertToCommonJs(code))
     } else code = code.replace(/^(#!.*\n)?/, (hashbang) => `${hashbang}${CACHED_GLOBALS}\n`)
     writeFileSync(file, code)

@@ -98,6 +98,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     acceptance('queues/main'),
     'BullMQ, Bull and other libraries that need collections and scripts'
   ),
+  integrations: row('ci', 10, acceptance('integrations/main'), 'the stores for Express and Keyv, and OpenTelemetry'),
   ui: row('rest', 15, acceptance('ui/main'), 'the web UI, and gokeydb/client in a browser (needs chromium)'),
   monitoring: {
     ...row('ci', 7, acceptance('monitoring/main'), 'metrics, alerts and the dashboard (needs prometheus)'),

@@ -18,7 +18,15 @@ function node(...args: string[]): string {
 
 suite('the build, of a small imitation of the project', ({ test, before }) => {
   before(() => {
-    for (const folder of ['src/ui', 'src/app', 'src/client/level', 'protocols', 'sim/report/page', 'test'])
+    for (const folder of [
+      'src/ui',
+      'src/app',
+      'src/client/level',
+      'src/client/stores',
+      'protocols',
+      'sim/report/page',
+      'test'
+    ])
       mkdirSync(join(root, folder), { recursive: true })
     for (const file of ['build.js', 'tsconfig.json', 'package.json', 'package-lock.json', 'src/main.ts'])
       copyFileSync(file, join(root, file))
@@ -28,6 +36,8 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
       'src/client.ts',
       'src/testing.ts',
       'src/client/level/index.ts',
+      ...['express-session', 'express-rate-limit', 'keyv'].map((name) => `src/client/stores/${name}.ts`),
+      'src/app/backup-worker.ts',
       'sim/main.ts',
       'src/ui/main.tsx',
       'src/ui/index.html',
@@ -44,7 +54,7 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
   test('says what it does, and does nothing the second time', () => {
     expect.is(
       node('build.js'),
-      "compiling 13 files\nbundling the web UI\nbundling the simulator's report\nbundling the package\nbundling the program"
+      "compiling 17 files\nbundling the web UI\nbundling the simulator's report\nbundling the package\nbundling the program"
     )
     expect.is(node('build.js'), '')
   })

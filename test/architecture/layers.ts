@@ -186,6 +186,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
     pure: false
   },
   'client/level': { modules: ['client/database', 'client/http'], packages: ['abstract-level'], pure: false },
+  'client/stores': { modules: ['client/database'], packages: [], pure: false },
   'client/lab': { modules: ['base', 'client/http'], packages: ['node:'], pure: false },
   'client/backup': {
     modules: ['base', 'protocols', 'core/placement', 'client/database', 'client/http'],
@@ -200,7 +201,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   // The part of `open` that runs in the application's thread. It imports little: the node and its settings are loaded
   // only in the worker thread.
   embedded: {
-    modules: ['client/database'],
+    modules: ['client/database', 'client/http'],
     files: ['protocols/kv/limits.ts', 'src/runtime/validate-runtime.ts', 'src/runtime/yarn-pnp.ts'],
     packages: ['node:fs', 'node:path', 'node:worker_threads'],
     pure: false
@@ -290,6 +291,10 @@ export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
   'src/runtime/logger.ts',
   'src/embedded/test-clock.ts',
   'src/client/database/time.ts',
+  // These convert the Dates of applications and of Express.
+  'src/client/database/encodings.ts',
+  'src/client/stores/express-rate-limit.ts',
+  'src/client/stores/express-session.ts',
   'src/server/http/exchange.ts',
   'src/server/http/fast/response-text.ts',
   'src/cli/output/text.ts',

@@ -2,8 +2,8 @@
  * `npm run suite -- hosts`: the packed archive in frameworks, test runners, bundlers and package managers
  * (`docs/getting-started/install.md`, "Hosts"). The application is in `packages`.
  */
-import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 import { expect } from '../../harness.js'
 import { eventually, freePorts, temporaryDirectory } from '../../process/processes.js'
 import { run } from '../../support/programs.js'
@@ -44,11 +44,49 @@ const BUNDLERS = [
   }
 ]
 
+/** A route that runs the probe. `probe.cjs` is loaded by its path, since these bundlers take only ES modules. */
+const routeOf = (exported: string): string => `import { connect, open } from 'gokeydb'
+import { createRequire } from 'node:module'
+const probe = () => createRequire(process.env.PROBE)(process.env.PROBE)({ open, connect }).catch(String)
+export ${exported} async () => new Response(await probe())`
+/** Servers that are built with their defaults. Nitro traces the files that it needs; the others keep `node_modules`. */
+const FRAMEWORKS = {
+  nitro: {
+    packages: 'nitropack@2.14.0',
+    files: { 'routes/probe.js': routeOf('default') },
+    build: 'nitropack build',
+    server: '.output/server/index.mjs'
+  },
+  sveltekit: {
+    packages: '@sveltejs/kit@3.7.0 @sveltejs/adapter-node@6.0.6 @sveltejs/vite-plugin-svelte@7 svelte@5 vite@8',
+    files: {
+      'vite.config.mjs': `import adapter from '@sveltejs/adapter-node'
+        import { sveltekit } from '@sveltejs/kit/vite'
+        export default { plugins: [sveltekit({ adapter: adapter() })] }`,
+      'src/app.html': '%sveltekit.head% %sveltekit.body%',
+      'src/routes/probe/+server.js': routeOf('const GET =')
+    },
+    build: 'vite build',
+    server: 'build/index.js'
+  },
+  astro: {
+    packages: 'astro@7.5.8 @astrojs/node@11.1.14',
+    files: {
+      'astro.config.mjs': `import node from '@astrojs/node'
+        export default { output: 'server', adapter: node({ mode: 'standalone' }) }`,
+      'src/pages/probe.js': routeOf('const GET =')
+    },
+    build: 'astro build',
+    server: 'dist/server/entry.mjs'
+  }
+}
+
 let archive = process.env['ARCHIVE']
 let npmProject: Promise<string> | undefined
 
 const createEnvironment = (): Record<string, string> => ({
   DATA: join(temporaryDirectory(), 'data'),
+  ASTRO_TELEMETRY_DISABLED: '1',
   NEXT_TELEMETRY_DISABLED: '1',
   YARN_ENABLE_TELEMETRY: '0',
   YARN_ENABLE_IMMUTABLE_INSTALLS: '0'
@@ -118,10 +156,42 @@ async function checkPageAndRoute(send: Send): Promise<void> {
 }
 
 async function checkTracing(project: string): Promise<void> {
-  for (const program of PROGRAMS) {
+  for (const [program = '', ...conditions] of [
+    ...PROGRAMS.map((each) => [each]),
+    ['main.mjs', 'production', 'module']
+  ]) {
     const deployed = temporaryDirectory()
-    await runIn(project, 'node', 'trace.cjs', program, deployed)
+    await runIn(project, 'node', 'trace.cjs', program, deployed, ...conditions)
     await withoutProject(project, async () => expect.is(await runIn(deployed, 'node', program), 'works'))
+  }
+}
+
+async function checkFramework({
+  packages,
+  files,
+  build,
+  server
+}: (typeof FRAMEWORKS)[keyof typeof FRAMEWORKS]): Promise<void> {
+  const project = temporaryDirectory()
+  const manifest = { type: 'module', dependencies: { gokeydb: `file:${resolve((archive ??= await packArchive()))}` } }
+  for (const [path, text] of Object.entries({ ...files, 'package.json': JSON.stringify(manifest) })) {
+    mkdirSync(dirname(join(project, path)), { recursive: true })
+    writeFileSync(join(project, path), text)
+  }
+  await runIn(project, 'npm', 'install', '--no-audit', '--ignore-scripts', '--save-dev', ...packages.split(' '))
+  const node = await runIn(project, 'npx', '-y', '-p', 'node@24', 'node', '-p', 'process.execPath')
+  await runIn(project, node, ...`node_modules/.bin/${build}`.split(' '))
+  const [deployed, port] = [join(temporaryDirectory(), 'deployed'), String(await freePorts(1))]
+  renameSync(project, deployed)
+  if (server.startsWith('.output')) rmSync(join(deployed, 'node_modules'), { recursive: true })
+  const PROBE = resolve('test/acceptance/hosts/packages/probe.cjs')
+  const running = start([node, server], deployed, { ...createEnvironment(), HOST: '127.0.0.1', PORT: port, PROBE })
+  try {
+    await eventually('the server listens', () => /listening/i.test(running.out))
+    expect.is(await (await fetch(`http://127.0.0.1:${port}/probe`)).text(), 'works')
+  } finally {
+    running.stop()
+    await running.ended
   }
 }
 
@@ -165,6 +235,12 @@ const CHECKS = {
   ),
   'next-bundled': check('without serverExternalPackages, open names that setting', () =>
     withStandalone({ BUNDLED: '1' }, async (send) => expect.match(await send('/visit'), 'serverExternalPackages'))
+  ),
+  ...Object.fromEntries(
+    Object.entries(FRAMEWORKS).map(([name, row]) => [
+      name,
+      check(`a moved build of ${name} works`, () => checkFramework(row))
+    ])
   ),
   pnpm: check("pnpm's layout works without hoisting, also when it is traced", async () => {
     const project = await createProject('npx', ...PNPM, 'add', '--config.hoist=false', '@vercel/nft@1')

@@ -37,6 +37,17 @@ export async function writeExamplesProject(directory: string): Promise<void> {
   cpSync('docs/examples', directory, { recursive: true })
   mkdirSync(join(directory, 'node_modules'))
   symlinkSync(join(await installPackages('queues'), 'node_modules/bullmq'), join(directory, 'node_modules/bullmq'))
+  const integrations = await installPackages('integrations')
+  mkdirSync(join(directory, 'node_modules/@types'))
+  for (const name of [
+    'express',
+    'express-session',
+    'express-rate-limit',
+    'keyv',
+    '@types/express',
+    '@types/express-session'
+  ])
+    symlinkSync(join(integrations, 'node_modules', name), join(directory, 'node_modules', name))
   writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify({ compilerOptions: COMPILER_OPTIONS }))
   const guides = ['docs/getting-started', 'docs/how-to'].flatMap((folder) =>
     readdirSync(folder).map((name) => `${folder}/${name}`)

@@ -115,7 +115,13 @@ async function check(seconds: number): Promise<string> {
 
 await runChecks(USAGE, () => {
   const { seconds } = parseOptions({ seconds: option.number('--seconds', 600) })
-  const run = (): Promise<string> =>
-    check(seconds).finally(() => Promise.all(running.map((each) => each.kill())).then(() => disks.forEach(unmount)))
+  const run = async (): Promise<string> => {
+    try {
+      return await check(seconds)
+    } finally {
+      await Promise.all(running.map((each) => each.kill()))
+      for (const disk of disks) unmount(disk)
+    }
+  }
   return { checks: { faults: ['each job and occurrence takes effect once, and each group in order', run] }, names: [] }
 })

@@ -32,8 +32,8 @@ async function save(code: string): Promise<string> {
 }
 
 async function builtInExample(): Promise<string> {
-  const [code = ''] = examplesUnder('The built-in queue', [])
-  expect.equal((await runApplication(process.execPath, [await save(code)])).split('\n'), expectedOutput(code))
+  for (const code of examplesUnder('The built-in queue', []))
+    expect.equal((await runApplication(process.execPath, [await save(code)])).split('\n'), expectedOutput(code))
   return 'prints what its comments say, and ends by itself'
 }
 

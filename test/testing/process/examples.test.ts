@@ -85,11 +85,22 @@ suite('the examples', ({ test, before, after, afterEach }) => {
       (await sendHttp(`http://127.0.0.1:${port + index}`, method, path, undefined, { cookie })).body
     expect.is(await page(1), 'Hello, ann. This is visit 1.\n')
     expect.is(await page(2), 'Hello, ann. This is visit 2.\n')
+    const search = async (at: number): Promise<number> =>
+      (await sendHttp(`http://127.0.0.1:${port + (at % 3)}`, 'GET', '/search')).status
+    const statuses = await Promise.all(Array.from({ length: 640 }, (_, at) => search(at)))
+    expect.equal(
+      [200, 429].map((status) => statuses.filter((each) => each === status).length),
+      [600, 40]
+    )
+    await instances[0]!.kill()
+    expect.equal([await page(1), await search(2)], ['Hello, ann. This is visit 3.\n', 429])
+    await eventually('the loss is reported', async () => (await page(1, 'GET', '/health')).startsWith('warning: '))
+    expect.match(await page(1, 'GET', '/metrics'), /^gokeydb_/m)
     await page(2, 'POST', '/logout')
-    expect.is(await page(0), 'Hello, stranger. This is visit 3.\n')
+    expect.is(await page(1), 'Hello, stranger. This is visit 4.\n')
+    await instances[1]!.kill()
     instances[2]!.signal('SIGTERM')
     expect.is((await instances[2]!.exited).code, 0, instances[2]!.err)
-    expect.is(await page(1), 'Hello, stranger. This is visit 4.\n')
   })
 
   test('of "Test your code" pass', async () => {

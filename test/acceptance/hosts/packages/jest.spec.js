@@ -7,7 +7,7 @@ afterEach(() => jest.useRealTimers())
 test('a node and a client', () => require('./probe.cjs')(gokeydb))
 
 test('the other entry points', () => {
-  expect(require('gokeydb/client').connect).toBe(gokeydb.connect)
+  expect(require('gokeydb/client').Database).toBe(gokeydb.Database)
   expect(typeof require('gokeydb/level').GoKeyDbLevel).toBe('function')
 })
 

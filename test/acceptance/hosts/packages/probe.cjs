@@ -6,7 +6,7 @@ const { createConnection } = require('node:net')
 /** More work than a script may do on the event loop, so it runs in the thread for long commands. */
 const LONG_SCRIPT = 'local n = 0 for i = 1, 1e8 do n = n + 1 end return n'
 
-/** Uses everything that a node loads on demand: LevelDB, libp2p, Lua, a second worker, the web UI and the metrics. */
+/** Uses everything that a node loads on demand: LevelDB, libp2p, Lua, the other workers, the web UI and the metrics. */
 module.exports = async function probe({ open, connect }) {
   const db = await open({ path: mkdtempSync(`${process.env.DATA}-`), port: 0, redisPort: 0, listen: '127.0.0.1:0' })
   try {
@@ -19,6 +19,7 @@ module.exports = async function probe({ open, connect }) {
     await db.json().set('key', { list: [1] })
     const client = await connect(db.url)
     assert.deepEqual(await client.json().get('key'), { list: [1] })
+    assert.equal((await client.backup(`${mkdtempSync(`${process.env.DATA}-`)}/backup`)).keyCount, 1)
     await client.close()
     return 'works'
   } finally {

@@ -83,10 +83,11 @@ await again.close()
 // @ts-expect-error there is no such option
 await assert.rejects(open({ pth: './embedded' }), { code: 'invalid_argument' })
 assert.throws(() => new Database(), /await open\(\) or connect/)
-assert.equal(connect, client.connect)
+assert.equal(GoKeyDbError, client.GoKeyDbError)
 assert.equal(typeof GoKeyDbLevel, 'function')
 // This fails if a module has a top-level await.
 const require = createRequire(import.meta.url)
-for (const entry of ['', '/client', '/testing', '/level']) require(`gokeydb${entry}`)
+for (const entry of ['', '/client', '/testing', '/level', '/express-session', '/express-rate-limit', '/keyv'])
+  require(`gokeydb${entry}`)
 assert.equal(require('gokeydb').open, open)
 console.log('kept')
