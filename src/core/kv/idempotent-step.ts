@@ -23,7 +23,7 @@ import { idempotencyRecordKey } from './record-keys.js'
  * A record always keeps a reply of `min` bytes. Up to `max`, which is the largest value with some context, it keeps one
  * that takes at most `share` of the remaining space. So large replies never crowd out the records themselves.
  */
-const KEPT_REPLY_BYTES = { min: 256, max: VALUE_SIZE_BYTES_MAX + 16 * KIB, share: 1 / 16 } as const
+const KEPT_REPLY_BYTES = { min: 256, max: VALUE_SIZE_BYTES_MAX + 16 * KIB, share: 1 / 5 } as const
 /** Stands for the replies of a committed step that are not kept. */
 const COMMITTED = '+COMMITTED\r\n'
 /** Begins a reply that is an encoded `StoreResult`. No type of RESP has this byte. */

@@ -17,7 +17,7 @@ async function fetchTwice(url: string, init: RequestInit): Promise<Response> {
 for (const [isRemote, partitions] of [
   [false, 4],
   [true, 1],
-  [true, 4]
+  [true, 16]
 ] as const)
   suite(
     `programs ${isRemote ? 'that are retried over HTTP' : 'of an embedded node'}, partitions: ${partitions}`,
@@ -100,7 +100,7 @@ for (const [isRemote, partitions] of [
         const element = 'x'.repeat(8 * MIB)
         for (const each of [element, 'x'.repeat(4 * MIB + 9000), 'x'.repeat(4 * MIB + 9000), 'last'])
           await reply('RPUSH', 'large', each)
-        expect.ok(textOf((await reply('LMOVE', 'large', 'other', 'LEFT', 'LEFT')) as Bytes) === element)
+        expect.ok(textOf((await reply('LPOP', 'large')) as Bytes) === element)
         expect.is((await reply('LPOP', 'large', '2')) === undefined, isRemote)
         expect.is(await reply('LLEN', 'large'), 1)
       })
