@@ -170,16 +170,16 @@ suite('a round trip through a backup, and through an export', ({ test, before, a
     const keyOf = (type: string): string => type.padEnd(KEY_SIZE_BYTES_MAX, '\0')
     const value = '\0'.repeat(VALUE_SIZE_BYTES_MAX)
     const field = (overhead: number): string => '\0'.repeat(TREE_RECORD_SIZE_BYTES_MAX - value.length - overhead)
-    // Only a script can make a single string of more than 1 MiB.
-    const script = `local size = ${TREE_RECORD_SIZE_BYTES_MAX}
-      redis.call('RPUSH', KEYS[1], string.rep('\\0', size))
-      redis.call('ZADD', KEYS[2], '-1.7976931348623157e308', string.rep('\\0', size - 12))`
+    // Only a script can make a single string of more than 8 MiB.
+    const script = `redis.call('RPUSH', KEYS[1], string.rep('\\0', ${TREE_RECORD_SIZE_BYTES_MAX}))`
     const highest = 2n ** 64n - 1n
     await expectRoundTrip({
       writes: [
         ['SET', keyOf('string'), value],
         ['HSET', keyOf('hash'), field(4), value],
-        ['EVAL', script, 2, keyOf('{a}list'), keyOf('{a}zset')],
+        ['EVAL', script, 1, keyOf('{a}list')],
+        // A member is stored twice.
+        ['ZADD', keyOf('{a}zset'), '-1.7976931348623157e308', value.slice(value.length / 2)],
         ['XADD', keyOf('stream'), 1, ...Array.from({ length: 99_000 }, () => '')],
         ['XSETID', keyOf('stream'), 1, 'ENTRIESADDED', Number.MAX_SAFE_INTEGER],
         ['XADD', keyOf('stream'), `${highest}-${highest}`, field(8), value]
@@ -189,7 +189,8 @@ suite('a round trip through a backup, and through an export', ({ test, before, a
         ['HGETALL', keyOf('hash')],
         ['LRANGE', keyOf('{a}list'), 0, -1],
         ['ZRANGE', keyOf('{a}zset'), 0, -1, 'WITHSCORES'],
-        ['XINFO', 'STREAM', keyOf('stream')]
+        ['XRANGE', keyOf('stream'), 1, 1],
+        ['XREVRANGE', keyOf('stream'), '+', '-', 'COUNT', 1]
       ]
     })
   })
