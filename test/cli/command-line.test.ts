@@ -39,9 +39,14 @@ const SAME: ReadonlyArray<{ name: string; lines: string[] }> = [
   }
 ]
 
-const UNKNOWN = `unknown command; the commands are start (the default), ${COMMAND_NAMES.slice(1, -1).join(', ')} and completion`
+const UNKNOWN = 'unknown command'
 
 const WRONG: ReadonlyArray<{ line: string; errors: string[] }> = [
+  { line: '--p2p-port 9099', errors: ['--p2p-port: unknown option; use --listen /ip4/127.0.0.1/tcp/PORT'] },
+  {
+    line: 'get k 8081',
+    errors: ['8081: is one argument too many; name the node to contact with --url; usage: gokeydb get KEY']
+  },
   { line: '-confg=c.yaml', errors: ['-confg: unknown option; did you mean "--config"?'] },
   { line: '--confg c.yaml', errors: ['--confg: unknown option; did you mean "--config"?'] },
   {
@@ -257,7 +262,8 @@ suite('the command line', ({ test }) => {
 
 suite('the help', ({ test }) => {
   test('names every command, every flag that starts a node, and every variable', () => {
-    const text = helpText()
+    const text = helpText() + helpText('start')
+    expect.ok(helpText().split('\n').length <= 50, 'the list of commands fits a screen')
     for (const command of COMMAND_NAMES) expect.match(text, new RegExp(`^  gokeydb \\[?${command}\\b`, 'm'))
     for (const name of [
       'config',

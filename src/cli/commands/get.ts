@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
-import { wrongType } from '../../client/database/index.js'
 import { entryLine } from '../../client/transfer/index.js'
+import { printCollection } from '../data/collections.js'
 import { defineDataCommand, ESCAPED_FLAG, readKey } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
 import { reportMissing } from '../data/session.js'
@@ -10,7 +10,8 @@ export const getCommand = defineDataCommand({
   usage: 'get KEY',
   summary: 'prints the value of a key',
   details: `A pipe or a file gets exactly the value's bytes. A terminal gets escapes for control characters, and
-a line break at the end. A collection is an error, but --json prints its type.`,
+a line break at the end. A collection is printed with a line for each element, and tabs between
+its parts; --json prints only its type.`,
   flags: { escaped: ESCAPED_FLAG, json: { help: 'prints JSON with the value, its revision and its expiry' } },
   wordCountMax: 1,
   parse: (args) => ({ key: readKey(args, args.words[0]) }),
@@ -19,7 +20,7 @@ a line break at the end. A collection is an error, but --json prints its type.`,
     const response = await backend.transact({ database, checks: [], operations: [{ op: 'get', key }] }, {})
     const entry = response.kind === 'committed' ? response.results?.[0] : undefined
     if (entry?.revision === undefined) return reportMissing(session, key)
-    if (entry.type !== undefined && !json) throw wrongType(key, entry.type)
+    if (entry.type !== undefined && !json) return printCollection(session, key, entry.type)
     const value = Buffer.from(entry.value ?? '')
     if (json) await streams.print(entryLine({ ...entry, key, revision: entry.revision }))
     else if (streams.isTerminal)

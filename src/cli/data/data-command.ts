@@ -68,7 +68,7 @@ export function defineDataCommand<Action, FlagName extends string>(
     },
     parse(args) {
       for (const word of args.words.slice(command.wordCountMax)) {
-        const advice = looksLikeAddress(word) ? '; name the node to contact with --url' : ''
+        const advice = looksLikeAddress(word) || /^\d{4,5}$/.test(word) ? '; name the node to contact with --url' : ''
         args.reject(word, `is one argument too many${advice}; ${args.usage}`)
       }
       const action = command.parse(args)

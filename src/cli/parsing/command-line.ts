@@ -47,7 +47,7 @@ export function parseCommandLine(argv: readonly string[], env: Environment): Com
 function redactSource(found: ConfigError, argv: readonly string[]): ConfigError {
   const { source } = found
   const index = argv.findIndex((arg) => arg === source || arg.startsWith(`${source}=`))
-  const isFlagName = /^--?[a-z_-]{1,24}\d{0,5}$/.test(source)
+  const isFlagName = /^--?(p2p)?[a-z_-]{1,24}\d{0,5}$/.test(source)
   return index < 0 || isFlagName || isSafeToQuote(source) ? found : { ...found, source: `argument ${index + 1}` }
 }
 
@@ -109,10 +109,14 @@ function splitLine(
   }
   const { operands, unknown } = parser.parseOptions(before.map(withTwoDashes))
   for (const name of unknown.filter(isFlag).map(nameOf))
-    reject(name, flags.has(name) ? 'takes no value' : `unknown option${didYouMean(name, flags.keys(), '--')}`)
+    reject(name, flags.has(name) ? 'takes no value' : `unknown option${suggestFlag(name, flags.keys())}`)
   const words = [...operands, ...unknown.filter((arg) => !isFlag(arg)), ...afterDashes]
   return { given, words, afterDashes, spellings, errors }
 }
+
+/** The file and the library have a setting for the peer port, but its flag takes a multiaddr. */
+const suggestFlag = (name: string, known: Iterable<string>): string =>
+  /^p2p[-_]port$/.test(name) ? '; use --listen /ip4/127.0.0.1/tcp/PORT' : didYouMean(name, known, '--')
 
 /** The sentinel for a flag without a value. No argument can contain NUL. */
 const MISSING = '\0'
@@ -185,14 +189,16 @@ const INSTEAD: ReadonlyMap<string, string> = new Map([
     (name) => [name, '"gokeydb batch", with the operations get, set, expire and persist'] as const
   ),
   ...['ping', 'status'].map((name) => [name, '"gokeydb members"'] as const),
-  ['health', '"gokeydb check"']
+  ['health', '"gokeydb check"'],
+  ['ls', '"gokeydb scan PREFIX" for keys, or "gokeydb members" for nodes'],
+  ['version', '"gokeydb --version"'],
+  ['help', '"gokeydb --help"']
 ])
 
 function unknownCommand(word: string): ConfigError {
   const instead = INSTEAD.get(word.toLowerCase())
   if (instead !== undefined) return errorAt(word, `unknown command; use ${instead}`)
-  const names = COMMAND_NAMES.map((name) => (name === COMMAND_DEFAULT ? `${name} (the default)` : name))
-  return errorAt(word, `unknown command; the commands are ${listText(names)}${didYouMean(word, COMMAND_NAMES)}`)
+  return errorAt(word, `unknown command${didYouMean(word, COMMAND_NAMES)}`)
 }
 
 const usageError = (errors: readonly ConfigError[], command: CommandName = COMMAND_DEFAULT): UsageError => ({

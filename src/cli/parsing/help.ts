@@ -1,20 +1,37 @@
 import { Command as Commander, Option } from 'commander'
 import { COMMANDS } from '../commands/index.js'
 import type { CommandName } from '../commands/index.js'
-import { alignColumns, COLUMNS_MAX } from '../output/text.js'
+import { COLUMNS_MAX } from '../output/text.js'
 import { COMMAND_DEFAULT, flagsOf } from './command.js'
 import type { CommandInfo } from './command.js'
 import { variableOf } from '../start/options.js'
 
-/** What `gokeydb COMMAND --help` prints. Without a command, it lists all commands, and describes the default one. */
+/** The heading of each group of commands, by its first command in `COMMANDS`. */
+const HEADINGS: Partial<Record<string, string>> = {
+  start: 'Run nodes',
+  get: 'Use keys, channels and queues',
+  check: 'Inspect a cluster',
+  scale: 'Change a cluster',
+  backup: 'Save and move data',
+  token: 'Control access',
+  sim: 'Other'
+} satisfies Partial<Record<CommandName, string>>
+
+/** What `gokeydb COMMAND --help` prints. Without a command, it lists all commands. */
 export function helpText(command?: CommandName): string {
   if (command !== undefined) return commandHelp(COMMANDS[command])
-  return [
-    'gokeydb: a replicated key-value store whose nodes find each other\n',
-    alignColumns(Object.entries(COMMANDS).map(([name, { summary }]) => [`  gokeydb ${name}`, summary])),
-    '"gokeydb COMMAND --help" describes a command and its flags. Flags take one dash or two.\n',
-    commandHelp(COMMANDS[COMMAND_DEFAULT])
-  ].join('\n')
+  const width = Math.max(...Object.keys(COMMANDS).map(({ length }) => length))
+  const lines = Object.entries(COMMANDS).flatMap(([name, { summary }]) => [
+    ...(HEADINGS[name] === undefined ? [] : [`${HEADINGS[name]}:`]),
+    `  gokeydb ${name.padEnd(width)}  ${summary}`
+  ])
+  return `gokeydb: a replicated key-value store whose nodes find each other
+
+${lines.join('\n')}
+
+"gokeydb COMMAND --help" describes a command and its flags. Flags take one dash or two.
+Without a command, it is "${COMMAND_DEFAULT}": gokeydb -config=config.yaml -node=node1
+`
 }
 
 function commandHelp(command: CommandInfo): string {

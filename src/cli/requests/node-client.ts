@@ -104,8 +104,10 @@ export class NodeClient {
       const { message, code = '' } = (signal.aborted ? signal.reason : error) as NodeJS.ErrnoException
       const cause = message === '' ? code : message // `message` is empty if all addresses of a host failed
       const command = ['gokeydb', this.#command, 'HOST:PORT', ...this.#flags].join(' ')
+      // A peer port accepts the connection, and then responds with libp2p's handshake, or closes it.
+      const hint = code.startsWith('HPE_') || code === 'ECONNRESET' ? '; this may be a peer port' : ''
       throw new Error(
-        `no node responds at ${this.url} (${cause}); give the HTTP address of a running node: ${command}`,
+        `no node responds at ${this.url} (${cause})${hint}; give the HTTP address of a running node: ${command}`,
         { cause: error }
       )
     }

@@ -109,7 +109,7 @@ suite('a collection', ({ test, before, after }) => {
     expect.match(await commands(['LLEN', 'once'], ['DEL', 'once']), /\[2,1\]/)
   })
 
-  test('is no value over HTTP, for GET, the command line or a level database', async () => {
+  test('is no value over HTTP, for GET or a level database, and is listed by the command line', async () => {
     await redis.call('RPUSH list secret')
     for (const path of ['/get?key=list', '/get?key=list&consistency=local', '/v1/kv/list', '/v1/kv/list?wait=5'])
       expect.match(await send(path), /^409 .*"wrong_type".*holds a list.*"type":"list"}$/)
@@ -130,7 +130,11 @@ suite('a collection', ({ test, before, after }) => {
       const { code, out, err } = await runInProcess([...line.split(' '), '--url', url])
       return `${code} ${out}${err}`
     }
-    expect.match(await command('get list'), /^[1-9].*holds a list/)
+    await redis.pipeline(['HSET shown:h f v', 'ZADD shown:z 1.5 m', 'SADD shown:s m', 'XADD shown:x 1-1 f v'])
+    const shown = await Promise.all(
+      ['list', 'shown:h', 'shown:z', 'shown:s', 'shown:x'].map((key) => command(`get ${key}`))
+    )
+    expect.equal(shown, ['0 secret\n', '0 f\tv\n', '0 m\t1.5\n', '0 m\n', '0 1-1\tf\tv\n'])
     expect.match(await command('get list --json'), /^0 {"key":"list","revision":\d+,"type":"list"}/)
     expect.match(await command('scan list'), /\(list\)/)
     const stdin = '{"operations":[{"op":"get","key":"list"}]}'
