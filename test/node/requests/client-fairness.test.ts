@@ -194,7 +194,7 @@ suite('a client with many scans', ({ test }) => {
       keys.map((key) => ({ op: 'get', key })),
       { database: 1, onFailure: 'continue' }
     )
-    expect.is(heads() - before, 8)
+    expect.is(heads() - before, 3, 'the ninth value exceeds 8 MiB')
   })
 
   test('gets only one page of large values in a turn, and so few such values', async () => {

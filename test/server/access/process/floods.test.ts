@@ -207,7 +207,7 @@ suite('floods on a real node', ({ test }) => {
 
   test('oversized headers and bodies are rejected, and memory stays flat', async () => {
     const { node, port, tokens } = await target()
-    const body = 'a'.repeat(2 * 1024 * 1024)
+    const body = 'a'.repeat(9 * 1024 * 1024)
     const floods = [
       [head('GET /get?key=x', undefined, `X-Filler: ${'a'.repeat(100_000)}`), 431, 'bad_request'],
       [head('GET /get?key=x', tokens.web, ...Array<string>(10_000).fill('X-A: b')), 431, 'bad_request'],
@@ -230,7 +230,7 @@ suite('floods on a real node', ({ test }) => {
       )
       mibs.push(anonymousMib(node.child.pid))
     }
-    // Memory must level off, although the last 30 rounds send 130 MiB.
+    // Memory must level off, although the last 30 rounds send 550 MiB.
     expect.ok(
       Math.min(...mibs.slice(50)) < Math.max(...mibs.slice(0, 30)) + 30 && Math.max(...mibs) < MEMORY_MIB,
       mibs.map(Math.round).join(' ')
