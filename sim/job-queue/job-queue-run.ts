@@ -83,6 +83,7 @@ export class JobQueueRun {
     }
     let effects: Reply | undefined
     this.#retry([['lrange', this.#effects, '0', '-1']], (replies) => (effects = replies?.[0]))
+    this.#retry([['queue.jobs', QUEUE, 'failed', '256']], (replies) => this.#checkFailed(replies?.[0]))
     await world.until(() => this.#pendingCount === 0, SETTLE_MS)
     this.#check(isDrained, effects as string[] | undefined)
   }
@@ -105,10 +106,15 @@ export class JobQueueRun {
     if (position <= this.#steps.size) return this.totals.add('job queue: histories with a lost reply')
     if (effects.join() !== model.completed.join())
       this.#violate('job-once', `the effects are ${effects.join()} instead of ${model.completed.join()}`)
-    for (const { uid, attempts, state } of model.jobs)
-      if (state !== 'failed' || (this.#faults.get(uid) ?? 0) < attempts)
-        this.#violate('job-attempts', `${uid} is ${state} after ${this.#faults.get(uid) ?? 0} faults of its own`)
-    this.totals.add('job queue: failed jobs', model.jobs.length)
+  }
+
+  /** Unlike the model, this knows why each lease has expired. */
+  #checkFailed(jobs: Reply = []): void {
+    for (const [uid, , failures] of jobs as Array<[uid: string, data: string, failures: number]>) {
+      const ownCount = this.#faults.get(uid) ?? 0
+      if (ownCount < failures) this.#violate('job-attempts', `${uid} has failed after ${ownCount} faults of its own`)
+      this.totals.add('job queue: failed jobs')
+    }
   }
 
   #createId(): string {
@@ -193,7 +199,7 @@ export class JobQueueRun {
     const world = this.#world
     const isRead = commands.length === 1
     const idempotency = isRead ? undefined : { key: Buffer.from(`job${this.#createId()}`), sequence: 1 }
-    const tag = isRead ? this.#effects[1]! : 'q'
+    const tag = commands[0]![0] === 'lrange' ? this.#effects[1]! : 'q'
     const step = { commands, isTransaction: true, checks: [], tag, originReplies: [], rollsBack: true, idempotency }
     const hasUntaggedKeys = commands.at(-1)![0] === 'rpush' && this.#effects[1] !== tag
     let isDone = false

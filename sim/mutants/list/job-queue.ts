@@ -51,6 +51,15 @@ export const jobQueueMutants: readonly Mutant[] = [
   },
   {
     ...SIMULATED,
+    id: 'job-stays-after-its-completion',
+    about: 'An acknowledged job stays active, and runs again when its lease expires.',
+    breaks: "a job's writes take effect once",
+    file: LEASES,
+    find: 'queue.delete(uid, queue.active, state)\n  return OK',
+    replace: 'return OK'
+  },
+  {
+    ...SIMULATED,
     id: 'job-overtakes-its-group',
     about: 'A job is unblocked when it is first of its id, although it is not first in its group.',
     breaks: 'the jobs of a group run one at a time, in order',
