@@ -36,7 +36,7 @@ function validateCommand(words: Words): string | undefined {
   if (command !== undefined && !name.startsWith('eval'))
     return fitsArity(command.arity, words.length)
       ? undefined
-      : `has the wrong number of arguments for ${name.toUpperCase()} ${command.syntax}`
+      : `has the wrong number of arguments; usage: ${name.toUpperCase()} ${command.syntax}`
   const advice = ALTERNATIVES.find(([names]) => names.test(name))?.[1] ?? 'check its name, or use the Redis port'
   return `begins with ${readableKey(Buffer.from(name.toUpperCase()))}, which is not a Redis command on keys that is known here; ${advice}`
 }

@@ -75,7 +75,7 @@ suite('a collection', ({ test, before, after }) => {
     expect.match(await send('/v1/commands', { checks, commands: [['DEL', '{c}h']] }), /^412 .*"check":1,"revision":\d/)
     for (const [command, error] of [
       [['FLUSHALL'], /commands\[1\]: begins with/],
-      [['HGET', '{c}h'], /wrong number of arguments for HGET key field/],
+      [['HGET', '{c}h'], /wrong number of arguments; usage: HGET key field/],
       [['HGET', '{c}h', null], /commands\[1\]\[2\]: must be a string/],
       [['HGET', '{c}h', { base64: '*' }], /is not base64/],
       [['HGET', '{c}h', 2 ** 60], /send it as a string/],
@@ -219,7 +219,9 @@ suite('a collection', ({ test, before, after }) => {
     await popped
     worker.socket.destroy()
     await redis.call('HLEN queue')
-    expect.match(await redis.call(['EVAL', 'return #string.rep("x", 2^30)', 0]), /MiB of memory/)
+    // The loop's counted work exceeds that of a step, so the script runs in the worker on any machine.
+    const script = 'local s = ("x"):rep(2^20) for i = 1, 100 do redis.sha1hex(s) end return #s:rep(1024)'
+    expect.match(await redis.call(['EVAL', script, 0]), /MiB of memory/)
     await commands(['SADD', 'few', 'x'], ['SRANDMEMBER', 'few', -1e9])
     await eventually(async () => (await growth('blocked_commands')) === 0)
     const expected = {
