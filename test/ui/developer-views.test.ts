@@ -5,7 +5,7 @@ import { type Bytes, NO_BYTES, fromText } from '../../src/ui/keys/bytes.js'
 import { KeySearch } from '../../src/ui/keys/key-search.js'
 import type { Scan } from '../../src/ui/keys/key-tree.js'
 import { findQueues, intersectPrefixes } from '../../src/ui/queues/discovery.js'
-import { BULLMQ, LIBRARY } from '../../src/ui/queues/layouts.js'
+import { BULLMQ, libraryLayout } from '../../src/ui/queues/layouts.js'
 import { expect, suite } from '../harness.js'
 import { times } from '../server/times.js'
 
@@ -60,9 +60,9 @@ suite("the developer's views", ({ test }) => {
   })
 
   test('each queue is on one page, and many other keys cost one scan', async () => {
-    for (const layout of [LIBRARY, BULLMQ]) {
+    for (const layout of [libraryLayout(NO_BYTES), libraryLayout(fromText('tenant:7:')), BULLMQ]) {
       const queues = times(25, (at) => `${layout.root}{${10 + at}}:`)
-      const others = times(2000, (at) => `${layout === LIBRARY ? 'queue:' : queues[0]}${at}`)
+      const others = times(2000, (at) => `${layout === BULLMQ ? queues[0] : layout.root}${at}`)
       const all = [...others, ...queues.flatMap((queue) => [`${queue}jobs`, `${queue}state`])].sort() as Bytes[]
       let scanCount = 0
       const scan: Scan = async ({ from, limit }) => {
@@ -77,6 +77,6 @@ suite("the developer's views", ({ test }) => {
       expect.equal([[...first.queues, ...second.queues], second.next, scanCount], [queues, undefined, 3])
     }
     const readable = ['queue:{b', 'web:', 'queue:{b}:', 'queue:{a}:'] as Bytes[]
-    expect.equal(intersectPrefixes(LIBRARY.root, readable), ['queue:{a}:', 'queue:{b'])
+    expect.equal(intersectPrefixes(fromText('queue:'), readable), ['queue:{a}:', 'queue:{b'])
   })
 })

@@ -109,6 +109,7 @@ const PARTITION_COLUMNS: ReadonlyArray<Column<{ readonly partition: number }>> =
 
 function Rankings({ report, rowCount }: { readonly report: Report; readonly rowCount: number }): JSX.Element {
   const { hotKeys, slowKeys, hotPartitions, slowPartitions } = report
+  const isPartitioned = useStore(live).overview?.partitions.length !== 1
   const ranking = <Row,>(
     [title, label, note = '']: readonly [string, string, string?],
     rows: readonly Row[],
@@ -131,15 +132,17 @@ function Rankings({ report, rowCount }: { readonly report: Report; readonly rowC
         { title: 'Request', cell: (row) => remark(`${row.kind} on ${row.node}, ${Math.round(row.agoSeconds)} s ago`) },
         { title: 'Took', cell: ({ ms }) => formatMs(ms), isNumber: true }
       ])}
-      {ranking(['Hottest partitions', 'Partitions by requests'], hotPartitions, ({ partition }) => partition, [
-        ...PARTITION_COLUMNS,
-        barColumn('Per second', hotPartitions, (row) => row.perSecond)
-      ])}
-      {ranking(['Slowest partitions', 'Partitions by latency'], slowPartitions, ({ partition }) => partition, [
-        ...PARTITION_COLUMNS,
-        { title: 'Slowest', cell: ({ maxMs }) => formatMs(maxMs), isNumber: true },
-        barColumn('Mean', slowPartitions, (row) => row.meanMs, formatMs)
-      ])}
+      {isPartitioned &&
+        ranking(['Hottest partitions', 'Partitions by requests'], hotPartitions, ({ partition }) => partition, [
+          ...PARTITION_COLUMNS,
+          barColumn('Per second', hotPartitions, (row) => row.perSecond)
+        ])}
+      {isPartitioned &&
+        ranking(['Slowest partitions', 'Partitions by latency'], slowPartitions, ({ partition }) => partition, [
+          ...PARTITION_COLUMNS,
+          { title: 'Slowest', cell: ({ maxMs }) => formatMs(maxMs), isNumber: true },
+          barColumn('Mean', slowPartitions, (row) => row.meanMs, formatMs)
+        ])}
     </div>
   )
 }

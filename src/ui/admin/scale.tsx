@@ -94,6 +94,9 @@ function AutoSetting({ overview }: { readonly overview: Json<Overview> }): JSX.E
           {autoPartitions
             ? 'The cluster chooses the number of partitions, until you choose one.'
             : 'The number of partitions is fixed.'}
+          {autoPartitions &&
+            partitions.length === 1 &&
+            ' It keeps one while many transactions have keys without a common hash tag.'}
         </p>
         <Button
           isBusy={isBusy}

@@ -20,7 +20,8 @@ const NAMED_COUNT_MAX = 20
 interface NodesProps {
   readonly overview: Pick<Json<Overview>, 'members' | 'withoutReplicas' | 'zones' | 'preferredZone'>
   readonly chosenNode: string | undefined
-  readonly onChoose: (name: string | undefined) => void
+  /** Undefined if there is no ring to show a node's replicas on. */
+  readonly onChoose: ((name: string | undefined) => void) | undefined
 }
 
 export function Nodes({ overview, chosenNode, onChoose }: NodesProps): JSX.Element {
@@ -38,20 +39,23 @@ export function Nodes({ overview, chosenNode, onChoose }: NodesProps): JSX.Eleme
   const columns: Array<Column<Member>> = [
     {
       title: 'Node',
-      cell: ({ name }) => (
-        <button
-          type="button"
-          class="cluster-node"
-          aria-pressed={name === chosenNode}
-          title="Show its replicas on the ring"
-          onClick={() => {
-            onChoose(name === chosenNode ? undefined : name)
-          }}
-        >
-          <i style={{ color: colourOf(name) }} />
-          {name}
-        </button>
-      )
+      cell: ({ name }) =>
+        onChoose === undefined ? (
+          name
+        ) : (
+          <button
+            type="button"
+            class="cluster-node"
+            aria-pressed={name === chosenNode}
+            title="Show its replicas on the ring"
+            onClick={() => {
+              onChoose(name === chosenNode ? undefined : name)
+            }}
+          >
+            <i style={{ color: colourOf(name) }} />
+            {name}
+          </button>
+        )
     },
     ...(zones.length === 0 ? [] : [{ title: 'Zone', cell: ({ zone }: Member) => zone ?? '–' }]),
     ...(members.some(({ group }) => group !== undefined)

@@ -12,6 +12,7 @@ import { RunningPlan } from './plan.js'
 import { RecentChanges } from './recent.js'
 import { Scrubs } from './scrubs.js'
 import { HealthSummary } from './health-summary.js'
+import { Totals } from './totals.js'
 
 export function ClusterView(): JSX.Element | null {
   const { overview, error } = useStore(live)
@@ -21,19 +22,22 @@ export function ClusterView(): JSX.Element | null {
   const names = overview.members.map(({ name }) => name).sort(byName)
   for (const name of names) colourOf(name) // sorted, so that every node's web UI has the same colours
   const chosenNode = names.find((name) => name === wantedNode)
+  // The table of nodes says all about a single partition.
+  const hasRing = overview.partitions.length > 1
   return (
     <>
       <HealthSummary health={overview.health} members={overview.members} isStale={isStale} />
       {overview.partitions.length > 0 && (
         <div class={isStale ? 'stack cluster-stale' : 'stack'}>
+          <Totals overview={overview} />
           <CurrentTraffic />
-          <div class="cluster-columns">
-            <Partitions overview={overview} chosenNode={chosenNode} />
+          <div class={hasRing ? 'cluster-columns' : undefined}>
+            {hasRing && <Partitions overview={overview} chosenNode={chosenNode} />}
             <Cards>
               {overview.plan !== null && isInProgress(overview.plan) && !isStale && (
                 <RunningPlan plan={overview.plan} />
               )}
-              <Nodes overview={overview} chosenNode={chosenNode} onChoose={setWantedNode} />
+              <Nodes overview={overview} chosenNode={chosenNode} onChoose={hasRing ? setWantedNode : undefined} />
               <RecentChanges />
             </Cards>
           </div>

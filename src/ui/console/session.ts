@@ -49,7 +49,7 @@ export class ConsoleSession {
 
 /** The node's message, without its reference to the request's JSON, which the user has not seen. */
 const describeError = (thrown: unknown): string =>
-  asApiError(thrown).message.replace(/^[^"]*commands\[\d+\]:/, 'A command')
+  asApiError(thrown).message.replace(/^[^"]*commands\[\d+\]:/, 'The command')
 
 let session = new ConsoleSession()
 token.subscribe(() => {

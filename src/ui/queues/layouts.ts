@@ -45,13 +45,16 @@ export interface QueueLayout {
 
 const PAGE_JOB_COUNT = 20
 
-export const LIBRARY: QueueLayout = {
-  root: 'queue:' as Bytes,
+/** The queues of the library, as `db.prefix(prefix)` sees them. */
+export const libraryLayout = (prefix: Bytes): QueueLayout => ({
+  root: `${prefix}queue:` as Bytes,
   queueOf: ({ key, type }) =>
-    type === 'hash' ? (/^queue:[^{]*\{[^}]+\}.*:(?=jobs$)/s.exec(key)?.[0] as Bytes | undefined) : undefined,
+    type === 'hash' && /^queue:[^{]*\{[^}]+\}.*:jobs$/s.test(key.slice(prefix.length))
+      ? (key.slice(0, -'jobs'.length) as Bytes)
+      : undefined,
   // An application may have millions of its own keys such as `queue:17`, which sort before the usual queues.
-  resumeAt: (last, hasFoundAny) => (hasFoundAny || last >= 'queue:{' ? last : ('queue:{' as Bytes)),
-  nameOf: (queue) => queue.slice('queue:'.length, -1).replace(/^\{([^}]+)\}$/, '$1') as Bytes,
+  resumeAt: (last, hasFoundAny) => (hasFoundAny || last >= `${prefix}queue:{` ? last : (`${prefix}queue:{` as Bytes)),
+  nameOf: (queue) => queue.slice(`${prefix}queue:`.length, -1).replace(/^\{([^}]+)\}$/, '$1') as Bytes,
   async count(database, queue) {
     const [counts] = await database.send([['QUEUE.COUNTS', queue]], { isRead: true })
     return Array.isArray(counts) ? (counts as [number, number, number, number]) : undefined
@@ -89,7 +92,7 @@ export const LIBRARY: QueueLayout = {
       next: next && (await read(1, next)).length > 0 ? next : undefined
     }
   }
-}
+})
 
 const bullQueueOf = (key: Bytes): Bytes | undefined => /^bull:[^:]+:/.exec(key)?.[0] as Bytes | undefined
 

@@ -5,10 +5,21 @@ import { type Bytes, NO_BYTES, keyText, parseKey } from '../keys/bytes.js'
 import { DatabaseClient } from '../keys/database-client.js'
 import { DatabasePicker, databaseOf, describeOtherDatabases, useDatabases, withPermissions } from '../keys/databases.js'
 import { allows, scopesOf } from '../keys/permissions.js'
-import { Badge, Card, type Column, ErrorNotice, formatCount, PageButtons, Table, useKeptFocus } from '../parts/index.js'
+import {
+  Badge,
+  Card,
+  type Column,
+  ErrorNotice,
+  formatCount,
+  PageButtons,
+  Table,
+  TextField,
+  useDebouncedInput,
+  useKeptFocus
+} from '../parts/index.js'
 import { PAGE_QUEUE_COUNT, findQueues, intersectPrefixes } from './discovery.js'
 import { Jobs, titleOf } from './jobs.js'
-import { BULLMQ, JOB_STATES, type JobCounts, type JobState, LIBRARY, type QueueLayout } from './layouts.js'
+import { BULLMQ, JOB_STATES, type JobCounts, type JobState, libraryLayout, type QueueLayout } from './layouts.js'
 import { Schedules } from './schedules.js'
 
 /** Queues are polled, because a delayed job becomes due without any write. */
@@ -27,17 +38,23 @@ function Queues({ permissions }: { readonly permissions: TokenPermissions }): JS
   const database = useMemo(() => new DatabaseClient(db), [db])
   const { databases } = useDatabases()
   const state = JOB_STATES.find((each) => each === parameters.get('state')) ?? 'failed'
-  const shared = { database, permissions, state, opened: parseKey(parameters.get('queue') ?? '') }
-  const empty = allows(permissions, 'read', db, { kind: 'prefix', bytes: LIBRARY.root })
+  const prefix = parameters.get('prefix') ?? ''
+  const library = useMemo(() => libraryLayout(parseKey(prefix)), [prefix])
+  const hashWith = (changes: Record<string, string>): string =>
+    hashFor('queues', { db: String(db), ...(prefix !== '' && { prefix }), ...changes })
+  const prefixInput = useDebouncedInput(prefix, String, (text) => (location.hash = hashWith({ prefix: text })))
+  const shared = { database, permissions, state, hashWith, opened: parseKey(parameters.get('queue') ?? '') }
+  const empty = allows(permissions, 'read', db, { kind: 'prefix', bytes: library.root })
     ? `No queue of db.queue() has jobs in this database. ${describeOtherDatabases(databases, db)}`
     : 'No queue that your token may read has jobs in this database.'
   const choose = (chosen: number): void => {
-    location.hash = hashFor('queues', { db: String(chosen) })
+    location.hash = hashWith({ db: String(chosen) })
   }
   return (
     <div ref={useKeptFocus()} class="stack">
       <DatabasePicker db={db} permissions={permissions} databases={databases} onChoose={choose} />
-      <QueueList key={`library ${db}`} {...shared} layout={LIBRARY} title="Queues" empty={empty} />
+      <TextField label="Prefix of a view" placeholder="tenant:7:" {...prefixInput} />
+      <QueueList key={`library ${db} ${prefix}`} {...shared} layout={library} title="Queues" empty={empty} />
       <QueueList key={`bull ${db}`} {...shared} layout={BULLMQ} title="BullMQ queues" />
     </div>
   )
@@ -51,11 +68,13 @@ interface ListProps {
   /** The queue and the state whose jobs are shown. */
   readonly opened: Bytes
   readonly state: JobState
+  /** The address of this view with other parameters. */
+  readonly hashWith: (changes: Record<string, string>) => string
   /** The text for an empty list. Without it, an empty list is hidden. */
   readonly empty?: string
 }
 
-function QueueList({ database, permissions, layout, title, opened, state, empty }: ListProps): JSX.Element {
+function QueueList({ database, permissions, layout, title, opened, state, hashWith, empty }: ListProps): JSX.Element {
   const db = database.number
   const readable = scopesOf(permissions, 'read').filter(
     (scope) => scope.kind === 'prefix' && allows(permissions, 'read', db, scope)
@@ -83,7 +102,7 @@ function QueueList({ database, permissions, layout, title, opened, state, empty 
   const { data, error, reload } = usePolled(start, load, POLL_MS)
   const { rows = [], next } = data ?? {}
   const link = ({ queue }: QueueRow): JSX.Element => (
-    <a href={hashFor('queues', { db: String(db), queue: keyText(queue) })} aria-current={queue === opened}>
+    <a href={hashWith({ queue: keyText(queue) })} aria-current={queue === opened}>
       <bdi class="mono">{keyText(layout.nameOf(queue))}</bdi>
     </a>
   )
@@ -94,7 +113,7 @@ function QueueList({ database, permissions, layout, title, opened, state, empty 
       cell({ queue, counts }: QueueRow) {
         const text = formatCount(counts[at]!)
         if (counts[at] === 0 || !layout.states.includes(each)) return text
-        const href = hashFor('queues', { db: String(db), queue: keyText(queue), state: each })
+        const href = hashWith({ queue: keyText(queue), state: each })
         return (
           <a href={href} aria-label={`${text} ${each} jobs`}>
             {each === 'failed' ? <Badge tone="critical">{text}</Badge> : text}
@@ -126,7 +145,7 @@ function QueueList({ database, permissions, layout, title, opened, state, empty 
           <PageButtons cursors={starts} next={next} onTurn={setStarts} />
         </Card>
       )}
-      {layout === LIBRARY && opened.startsWith(layout.root) && (
+      {layout !== BULLMQ && opened.startsWith(layout.root) && (
         <Schedules key={opened} database={database} queue={opened} />
       )}
       {opened.startsWith(layout.root) && layout.states.includes(state) && (
@@ -137,7 +156,7 @@ function QueueList({ database, permissions, layout, title, opened, state, empty 
           layout={layout}
           queue={opened}
           mayChange={
-            layout === LIBRARY &&
+            layout !== BULLMQ &&
             state === 'failed' &&
             allows(permissions, 'write', db, { kind: 'prefix', bytes: opened })
           }

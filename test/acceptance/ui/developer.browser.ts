@@ -2,7 +2,7 @@
 import type { Locator } from 'playwright-core'
 import { open as openNode } from '../../../src/index.js'
 import { expect } from '../../harness.js'
-import { eventually } from '../../process/processes.js'
+import { eventually, temporaryDirectory } from '../../process/processes.js'
 import { browserSuite, type BrowserTab } from './browser.js'
 import {
   button,
@@ -18,7 +18,9 @@ import {
 const input = ({ page }: BrowserTab): Locator => page.getByRole('textbox', { name: 'Command' })
 const job = ({ page }: BrowserTab, hasText: string): Locator => page.getByRole('listitem').filter({ hasText })
 const expectCounts = ({ page }: BrowserTab, name: string): Promise<void> =>
-  page.getByRole('row', { name, exact: true }).waitFor()
+  eventually(name, async () =>
+    (await page.getByRole('row').allInnerTexts()).some((text) => text.trim().replaceAll(/\s+/g, ' ') === name)
+  ).then(() => {})
 
 /** Enters the commands as one text, and compares their replies. */
 async function converse(tab: BrowserTab, ...steps: Array<[command: string, reply?: string | RegExp]>): Promise<void> {
@@ -98,7 +100,7 @@ browserSuite("the developer's views", ({ before, after, test }, open) => {
     expect.is((await other.get(2, 'a b'))?.value, '\xc3\xbc\n\xff')
     await converse(tab, ['MULTI', 'OK'], ['DEL l', 'QUEUED'], ['GET "a', /A quote is not closed/])
     await converse(tab, ['EXEC', /EXECABORT/])
-    await converse(tab, ['HGET h', '(error) A command has the wrong number of arguments for HGET key field'])
+    await converse(tab, ['HGET h', '(error) The command has the wrong number of arguments; usage: HGET key field'])
     await converse(
       tab,
       ['DBSIZE', '(integer) 2'],
@@ -161,6 +163,32 @@ browserSuite("the developer's views", ({ before, after, test }, open) => {
       .getByText(/Jun 2025.*after 3 attempts/)
       .waitFor()
     expect.is(await button(tab, 'Retry').count(), 0)
+    await node.prefix('tenant:7:').queue('reminders').add('call Ada')
+    await tab.page.getByLabel('Prefix of a view').fill('tenant:7:')
+    await expectCounts(tab, 'reminders 1 0 0 0')
+    await tab.page.getByRole('link', { name: '1 waiting jobs' }).click()
+    await job(tab, 'call Ada').waitFor()
+  })
+
+  test('with one partition, the first view has the keys, the disk space and the nodes that may be lost', async () => {
+    const directory = temporaryDirectory()
+    const single = await openNode({ path: directory, port: 0 })
+    try {
+      await single.setMany(['a', 'b'].map((key) => [key, key]))
+      await single.database(1).set('c', 'c')
+      const tab = await open(single.url!)
+      const figures = tab.page.getByRole('region', { name: 'Totals' }).getByRole('definition')
+      const expected = /^3 in 1 partition,[\d,.]+ [MGT]iB on \S+,0 of 1$/
+      await eventually('the totals', async () => expected.test((await figures.allTextContents()).join()))
+      expect.is(await tab.page.locator('.cluster-ring').count(), 0)
+      await tab.checkAppearances('one-partition')
+      await tab.show('Activity')
+      await tab.page.getByText('Hottest keys').waitFor()
+      expect.is(await tab.page.getByText('Hottest partitions').count(), 0)
+      await tab.page.close()
+    } finally {
+      await single.close()
+    }
   })
 
   test('a limited token sees only its own queue and keys, and leaves no history behind', async () => {
