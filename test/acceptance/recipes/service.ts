@@ -70,6 +70,7 @@ async function followAsService(
   others: readonly MachineShell[]
 ): Promise<string> {
   await alpha.follow(setUp)
+  await alpha.paste('systemd-analyze security --offline=true --threshold=30 --no-pager deploy/gokeydb.service')
   expect.is((await alpha.paste('sudo systemctl is-enabled gokeydb')).trim(), 'enabled')
   for (const machine of others) await machine.follow(start)
   await alpha.follow(checkHealth, ...admit)
