@@ -17,6 +17,9 @@ jobs:
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
         node: ['20.19', '24']
+        include:
+          - { os: ubuntu-latest, node: '22' }
+          - { os: ubuntu-latest, node: '26' }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:

@@ -19,6 +19,7 @@ import { VERSION } from '../runtime/version.js'
 /** Creates the `Machine` through which `gokeydb doctor` examines the real machine. */
 export const thisMachine = (getCredentials: Machine['getCredentials']): Machine => ({
   version: VERSION,
+  runtimeVersion: process.versions.node,
   containerBytes: containerMemoryBytes(),
   descriptorsMax: descriptorsMax(),
   readFile: (path) => readFileSync(path, 'utf8'),

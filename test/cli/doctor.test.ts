@@ -42,6 +42,7 @@ async function errorsOf(
   if (command.kind !== 'doctor') throw new Error(JSON.stringify(command))
   const { text, code } = await runDoctor(command, {
     ...real,
+    runtimeVersion: '24.0.0',
     descriptorsMax: 65_536,
     containerBytes: Infinity,
     ...machine
@@ -66,6 +67,14 @@ const ANY_PORTS = ['--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0']
 suite('gokeydb doctor, before a node starts', ({ test }) => {
   test('finds nothing if the setup is healthy', async () => {
     expect.is(await errorsOf(ANY_PORTS), '')
+  })
+
+  test('warns of a Node.js without maintenance, and rejects an older one', async () => {
+    const on = (runtimeVersion: string): Promise<string> => errorsOf(ANY_PORTS, { ...withDisk({}), runtimeVersion })
+    expect.equal(
+      [await on('20.18.3'), await on('20.19.0'), await on('22.0.0')],
+      ['critical runtime_old', 'warning runtime_unmaintained', '']
+    )
   })
 
   test('reports every error in the configuration', async () => {
