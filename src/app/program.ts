@@ -17,7 +17,14 @@ import type { Options, StartSettings, StopSignal } from '../cli/index.js'
 import type { Logger } from '../base/index.js'
 import { chooseMemory, formatConfigError } from '../config/index.js'
 import { openRelay } from '../client/lab/index.js'
-import { DEPARTED_MS, liveBytesMaxOf, MEMORY_BYTES_AMPLE, computeMemoryBudgets } from '../ports/index.js'
+import {
+  ALLOCATOR_ENVIRONMENT,
+  DEPARTED_MS,
+  liveBytesMaxOf,
+  MEMORY_BYTES_AMPLE,
+  MEMORY_BYTES_MIN,
+  computeMemoryBudgets
+} from '../ports/index.js'
 import type { MemoryGauge } from '../ports/index.js'
 import {
   adaptHeapGrowth,
@@ -92,6 +99,10 @@ function limitMemory(
     return undefined
   }
   if (memory.warning !== undefined) log.warn(memory.warning)
+  if (process.platform === 'linux' && memory.bytes < 2 * MEMORY_BYTES_MIN && !('MALLOC_MMAP_THRESHOLD_' in process.env))
+    log.warn('values of several MiB can take the node beyond its memory limit; start it with these variables', {
+      ...ALLOCATOR_ENVIRONMENT
+    })
   const budgets = computeMemoryBudgets(memory.bytes)
   const isAmple = memory.bytes >= MEMORY_BYTES_AMPLE
   if (isAmple) adaptHeapGrowth()

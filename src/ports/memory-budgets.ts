@@ -10,6 +10,12 @@ export const MEMORY_BYTES_MIN = 256 * MIB
 export const MEMORY_BYTES_AMPLE = 1536 * MIB
 
 /**
+ * The settings of glibc's allocator that a node should start with: all threads reuse what one has freed, and large
+ * buffers go back to the system (`docs/internals/measurements.md`, "Memory settings").
+ */
+export const ALLOCATOR_ENVIRONMENT = { MALLOC_ARENA_MAX: '1', MALLOC_MMAP_THRESHOLD_: String(MIB) } as const
+
+/**
  * All budgets that follow from a node's memory limit. Each has its `least` value at `MEMORY_BYTES_MIN`, and grows
  * linearly to `most` at `MEMORY_BYTES_AMPLE`. A test checks that `most` equals the default of the corresponding option.
  * Those with `grows`, which only a large database uses up, keep growing beyond that.

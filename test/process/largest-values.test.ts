@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connect, open } from '../../src/index.js'
 import type { Database } from '../../src/index.js'
-import { VALUE_BYTES_MAX } from '../../src/ports/index.js'
+import { ALLOCATOR_ENVIRONMENT, VALUE_BYTES_MAX } from '../../src/ports/index.js'
 import { runInProcess } from '../cli/in-process.js'
 import { rejects, take } from '../client/database/check.js'
 import { expect, suite } from '../harness.js'
@@ -54,7 +54,8 @@ suite('values of 8 MiB', ({ test, before, after }) => {
       if (group !== undefined) groups.push(group)
       const flags = [...standaloneFlags(temporaryDirectory()), `--name=${name}`, `--memory=${LIMIT_MIB}MiB`, ...joining]
       if (name === 'd') flags.push('--no-replicas')
-      nodes.push(new NodeProcess(flags, {}, undefined, group?.prefix))
+      // As in the deployment files. Without it, a script on a busy machine can take its master beyond the limit.
+      nodes.push(new NodeProcess(flags, name === 'd' ? {} : ALLOCATOR_ENVIRONMENT, undefined, group?.prefix))
       const { http, multiaddr } = await nodes.at(-1)!.ready()
       urls.push(http)
       joining = ['--join', multiaddr]
@@ -78,6 +79,11 @@ suite('values of 8 MiB', ({ test, before, after }) => {
       nodes.map(() => undefined),
       'no node has ended'
     )
+  })
+
+  test('are the subject of a warning at a node without the settings of the allocator', () => {
+    const warned = nodes.map(({ err }) => err.includes('MALLOC_MMAP_THRESHOLD_'))
+    expect.equal(warned, [false, false, false, process.platform === 'linux'])
   })
 
   test(

@@ -5,6 +5,7 @@ import { after as startTimer } from '../../client/database/index.js'
 import { ProcessFreezer } from '../../client/lab/index.js'
 import type { Clock, FaultLab } from '../../client/lab/index.js'
 import { formatConfigError, SETTINGS, failureAt } from '../../config/index.js'
+import { ALLOCATOR_ENVIRONMENT } from '../../ports/index.js'
 import { LineSplitter } from '../local/lines.js'
 import { LOCAL_NODE_COUNT_DEFAULT } from '../local/local-file.js'
 import { localLab } from '../local/local-lab.js'
@@ -146,7 +147,7 @@ function prepare(options: Options, containerBytes: number): LocalResult {
  * (`onSupervisorGone`). It also carries the messages of the fault lab.
  */
 function spawnNode(main: string, node: LocalNode, { onOutput, onLog, onExit }: ChildEvents, lab: FaultLab): Child {
-  const env = { MALLOC_ARENA_MAX: '1', ...process.env, ...node.env } // Limits malloc to one arena to save memory (`docs/internals/measurements.md`, "Memory settings").
+  const env = { ...ALLOCATOR_ENVIRONMENT, ...process.env, ...node.env }
   const child = spawn(process.execPath, [main, ...node.args], {
     env,
     detached: true,
