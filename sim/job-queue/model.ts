@@ -27,6 +27,7 @@ interface Job {
   token?: string | undefined
   expiredTokens: string[]
   isRemoved?: boolean
+  hasStarted?: boolean
 }
 
 type NewJob = Pick<Job, 'uid' | 'attempts' | 'backoff' | 'id' | 'group' | 'occurrence' | 'at'>
@@ -139,7 +140,7 @@ export class JobQueueModel {
     [mode, , delay, attempts, backoff, ...pairs]: Words
   ): Reply {
     const last = this.#inState('queued', 'running', 'expired').findLast((job) => id !== undefined && job.id === id)
-    const old = last?.state === 'queued' && last.failures === 0 ? last : undefined
+    const old = last?.state === 'queued' && last.hasStarted !== true ? last : undefined
     if (old !== undefined && mode === 'keep') return 'kept'
     if (old !== undefined && old.group === group) {
       const due = mode === 'replace' ? {} : { at: this.#timeMs + Number(delay), spread: 0 }
@@ -217,7 +218,7 @@ export class JobQueueModel {
     if (jobs.length < Number(count) && missed !== undefined) return `a claim of ${missed.uid}`
     for (const job of jobs)
       if (job !== undefined)
-        Object.assign(job, { state: 'running', token, at: this.#timeMs + Number(lease), spread: 0 })
+        Object.assign(job, { state: 'running', hasStarted: true, token, at: this.#timeMs + Number(lease), spread: 0 })
     const rowOf = (job: Job | undefined, at: number): Reply =>
       job === undefined
         ? null

@@ -17,7 +17,7 @@ const followers = new WeakMap<TestClock, Set<ClockListener>>()
  * await db.get('code') // undefined
  * ```
  *
- * Keys, locks and tokens expire by it. Timeouts, and the renewals of locks, run in real time. One clock can serve
+ * Keys, locks and tokens expire by it. Timeouts, and the renewals of locks, run in real time. The leases of jobs do not expire. One clock can serve
  * several stores.
  */
 export class TestClock {

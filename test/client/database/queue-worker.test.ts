@@ -9,6 +9,7 @@ import { gate, take } from './check.js'
 const failure = (code: ErrorCode): GoKeyDbError => new GoKeyDbError(code, { code, outcome: 'unknown' })
 const untilAborted = ({ signal }: Pick<Job, 'signal'>): Promise<void> =>
   new Promise((resolve) => onAbort(signal, resolve))
+const SLOW_MS = 2000
 const forever = (): Promise<never> => new Promise(() => {})
 
 /** The real queue commands behind a backend with faults. The store's clock stands still, so no lease expires. */
@@ -18,7 +19,7 @@ class Fixture {
   readonly sent: string[] = []
   readonly errors: string[] = []
   /** What happens to the next requests with that command. A `lost` one takes effect, and then fails. */
-  readonly faults: Record<string, Array<ErrorCode | 'lost' | 'silent'>> = {}
+  readonly faults: Record<string, Array<ErrorCode | 'lost' | 'silent' | 'slow'>> = {}
   readonly db = createDatabase(this.#createBackend())
   readonly queue = this.db.queue('q')
   #changed = gate()
@@ -46,7 +47,8 @@ class Fixture {
         const fault = this.faults[name]?.shift()
         this.sent.push(name)
         if (fault === 'silent') return forever()
-        if (fault !== undefined && fault !== 'lost') throw failure(fault)
+        if (fault === 'slow') await sleep(SLOW_MS)
+        else if (fault !== undefined && fault !== 'lost') throw failure(fault)
         const reply = decodeReply(this.store.runCommand(commands[0] as readonly string[]))
         this.#changed.open()
         this.#changed = gate()
@@ -139,6 +141,13 @@ suite('a run of a job uses no attempt', ({ test }) => {
     const [fixture, started] = [await withJob({ CLAIM: ['lost'] }), gate<number>()]
     fixture.work(({ attempt }) => started.open(attempt))
     expect.is(await started.opened, 1)
+    await fixture.db.close()
+  })
+
+  test('if its claim takes longer than the lease, which is then renewed', async () => {
+    const [fixture, started] = [await withJob({ CLAIM: ['slow'] }), gate<number>()]
+    fixture.work(({ attempt }) => started.open(attempt), { lease: SLOW_MS })
+    expect.equal([await started.opened, fixture.count('CLAIM'), fixture.count('RELEASE')], [1, 1, 0])
     await fixture.db.close()
   })
 

@@ -130,6 +130,24 @@ suite('the queue commands', ({ test }) => {
     }
   })
 
+  test('add a job behind one with its id that has started, although that was released or retried', () => {
+    for (const ending of [['RELEASE t 0 a'], ['FAIL a t error', 'RETRY a']]) {
+      const store = new QueueStore()
+      store.send('ADDWITH  id KEEP  0 1 0 a 1')
+      store.claim('t')
+      for (const command of ending) store.send(command)
+      expect.is(store.send('ADDWITH  id KEEP  0 1 0 b 2'), 'added')
+    }
+  })
+
+  test('keep the jobs whose keys are restored one by one beside a worker', () => {
+    const store = new QueueStore()
+    store.runCommand(['HSET', 'q:jobs', 'a', '1'])
+    expect.equal(store.claim('t'), [])
+    store.runCommand(['ZADD', 'q:waiting', '0', 'a'])
+    expect.equal(store.complete(), ['a'])
+  })
+
   test("alternate between a group's backlog and other jobs, at a cost that does not grow with it", () => {
     const store = new QueueStore()
     for (let from = 0; from < 100_000; from += 500)
@@ -178,6 +196,7 @@ suite('the queue commands', ({ test }) => {
       store.send(`SCHEDULE s 100  ${missed} 1 0 1`)
       store.timeMs += 350
       expect.is(store.send(`SCHEDULE s 100  ${missed} 1 0 1`), 'kept')
+      expect.is(store.send(`SCHEDULE s 100 UTC ${missed} 1 0 1`), 'replaced')
       for (const time of times) expect.equal(store.complete(), [`s@${time}`])
       store.expectReplies({
         'CLAIM t 100 1': [50, []],

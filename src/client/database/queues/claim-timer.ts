@@ -4,8 +4,8 @@ import { nowMs } from '../time.js'
 
 /** The range of a worker's backoff, in ms. The minimum exceeds the usual duration of another worker's claim. */
 const BACKOFF_MS = { min: 16, max: 256 } as const
-/** A long wait ends after this time, in ms, so that the drift of the clocks does not add up. */
-const WAIT_MS_MAX = 600_000
+/** The longest wait, in ms. Clocks drift, and a restore can bring back jobs without a change of `next`. */
+const WAIT_MS_MAX = 60_000
 
 /** Decides when a worker claims, so that of many idle workers only one does (`DESIGN.md`, "Idle workers"). */
 export class ClaimTimer {
@@ -23,7 +23,6 @@ export class ClaimTimer {
   /** When to claim, by `nowMs`. */
   get claimAtMs(): number {
     if (this.#isRequested) return 0
-    if (this.#dueMs === Infinity) return Infinity
     const dueAtMs = Math.min(Math.max(this.#dueMs + this.#offsetMs, this.#learnedAtMs), this.#learnedAtMs + WAIT_MS_MAX)
     return dueAtMs + this.#backoffMs * (0.5 + 1.5 * this.#jitter)
   }

@@ -8,7 +8,7 @@ import type { AbortCause, JobRun } from './job-run.js'
 /** A shorter timeout would take a busy node for a frozen one. */
 const RENEW_TIMEOUT_MS_MIN = 2000
 
-/** Sends `QUEUE.RENEW`. It never rejects: after a failure, the reply is empty. */
+/** Sends `QUEUE.RENEW` for pairs of uid and token. It never rejects: after a failure, the reply is empty. */
 type Renew = (args: readonly Bytes[], timeoutMs: number) => Promise<readonly RawReply[]>
 
 /** Renews the leases of a worker's runs, and aborts a run before its lease can expire. */
@@ -31,20 +31,23 @@ export class LeaseKeeper {
   /** Keeps the leases until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
     const intervalMs = Math.ceil(this.#leaseMs * RENEW_SHARE)
-    const timeoutMs = Math.min(TIMEOUT_MS_DEFAULT, Math.max(RENEW_TIMEOUT_MS_MIN, intervalMs))
     void this.#probe(intervalMs, signal)
-    while (!signal.aborted) await Promise.all([this.renewAll(timeoutMs), sleep(intervalMs, signal)])
+    while (!signal.aborted) await Promise.all([this.renew([...this.#runs]), sleep(intervalMs, signal)])
     this.#cancelCheck()
   }
 
-  /** When a lease that was claimed or renewed at this time counts as lost, by `nowMs`. */
-  deadlineOf(sentMs: number): number {
-    return sentMs + this.#leaseMs * (1 - STOP_SHARE)
+  /** When a run's lease counts as lost, by `nowMs`. */
+  #deadlineOf({ renewedAtMs }: JobRun): number {
+    return renewedAtMs + this.#leaseMs * (1 - STOP_SHARE)
+  }
+
+  isHeld(run: JobRun): boolean {
+    return nowMs() < this.#deadlineOf(run)
   }
 
   add(run: JobRun): void {
     this.#runs.add(run)
-    this.#checkBy(this.deadlineOf(run.renewedAtMs))
+    this.#checkBy(this.#deadlineOf(run))
   }
 
   delete(run: JobRun): void {
@@ -56,9 +59,9 @@ export class LeaseKeeper {
   }
 
   /** Whose fault a lost lease is: the worker's if its event loop was blocked since the last renewal. */
-  causeOf({ renewedAtMs }: JobRun, otherwise: AbortCause): AbortCause {
+  causeOf(run: JobRun, otherwise: AbortCause): AbortCause {
     this.#noteDelay()
-    return this.#blockedAtMs > renewedAtMs && nowMs() >= this.deadlineOf(renewedAtMs) ? 'blocked' : otherwise
+    return this.#blockedAtMs > run.renewedAtMs && !this.isHeld(run) ? 'blocked' : otherwise
   }
 
   async #probe(intervalMs: number, signal: AbortSignal): Promise<void> {
@@ -79,20 +82,22 @@ export class LeaseKeeper {
     this.#checkAtMs = atMs
     this.#cancelCheck = afterInput(atMs - nowMs(), () => {
       this.#checkAtMs = Infinity
-      for (const run of this.#runs) {
-        const deadlineMs = this.deadlineOf(run.renewedAtMs)
-        if (deadlineMs <= nowMs()) run.abort(this.causeOf(run, 'unconfirmed'))
-        else this.#checkBy(deadlineMs)
-      }
+      for (const run of this.#runs)
+        if (this.isHeld(run)) this.#checkBy(this.#deadlineOf(run))
+        else run.abort(this.causeOf(run, 'unconfirmed'))
     })
   }
 
-  async renewAll(timeoutMs = TIMEOUT_MS_DEFAULT): Promise<void> {
-    const runs = [...this.#runs].filter(({ aborted }) => aborted === undefined)
+  async renew(given: readonly JobRun[]): Promise<void> {
+    const runs = given.filter(({ aborted }) => aborted === undefined)
     if (runs.length === 0) return
     const sentMs = nowMs()
     const pairs = runs.flatMap(({ uid, token }) => [uid, token])
-    const replies = await this.#renew([String(this.#leaseMs), ...pairs], timeoutMs)
+    const timeoutMs = Math.min(
+      TIMEOUT_MS_DEFAULT,
+      Math.max(RENEW_TIMEOUT_MS_MIN, Math.ceil(this.#leaseMs * RENEW_SHARE))
+    )
+    const replies = await this.#renew(pairs, timeoutMs)
     for (const [at, run] of runs.entries()) {
       if (replies[at] === 1) run.renewedAtMs = sentMs
       else if (replies[at] === 0 && this.#runs.has(run)) run.abort(this.causeOf(run, 'rejected'))

@@ -108,7 +108,8 @@ export class Queue<Data = unknown, Input = Data, Tx = Transaction> {
 
   /**
    * Sets a schedule, each of whose occurrences becomes exactly one job. Their runs never overlap. Declaring the same
-   * schedule again changes nothing, so every instance may do it at each start. A change applies to future occurrences.
+   * schedule again changes nothing, so every instance may do it at each start. A change applies to the occurrences that
+   * have no job yet, and a new timing drops the missed ones among them.
    * @throws {GoKeyDbError} `invalid_argument` for a pattern or time zone that is invalid or has no occurrence
    */
   schedule(id: string, options: ScheduleOptions<Input>): Promise<AddResult> {

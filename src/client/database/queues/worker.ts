@@ -1,11 +1,12 @@
 /// <reference lib="esnext.disposable" preserve="true" />
+import { TIME_MS_MAX } from '../../../../protocols/kv/limits.js'
 import { exponentialDelays } from '../../../base/backoff.js'
 import { checkFunction, checkInteger, checkMs, checkOptions, checkSignal, describe } from '../arguments.js'
 import type { RawReply, RequestOptions } from '../backend.js'
 import type { Bytes } from '../bytes.js'
 import { followChanges } from '../changes.js'
 import { asArray, commandError, runCommands } from '../commands.js'
-import { closedError, GoKeyDbError, isStoreFault } from '../errors.js'
+import { closedError, GoKeyDbError, isStoreFault, unchangedError } from '../errors.js'
 import { randomId } from '../lock-queue.js'
 import { after, afterTick, backoffMs, linkSignals, nowMs, onAbort, sleep } from '../time.js'
 import { decodeCarrier, JOBS } from '../tracing.js'
@@ -26,6 +27,7 @@ const RELEASE_MS = 3000
 /** The range of the delay after a run has met a fault of the store, in ms. It is also at most a lease. */
 const FAULT_DELAY_MS = { min: 1000, max: 30_000 } as const
 const MESSAGE_LENGTH_MAX = 1000
+const LATE_CLAIM = 'a claim took longer than the lease, so its jobs are released; if this repeats, raise options.lease'
 /** How many errors of a chain of causes are examined. */
 const CAUSE_COUNT_MAX = 8
 /** The delay in ms after an error that needs an operator, such as `forbidden`. */
@@ -39,6 +41,8 @@ export class QueueWorker implements AsyncDisposable {
   readonly #handler: (job: Job<Bytes>, tx: unknown) => Promise<unknown>
   readonly #concurrency: number
   readonly #leaseMs: number
+  /** The lease that the store is asked for. With a test clock it has no end, since an advance would end any other. */
+  readonly #storedLease: string
   readonly #timeoutMs: number
   readonly #graceMs: number
   readonly #onError: WorkOptions['onError']
@@ -70,6 +74,7 @@ export class QueueWorker implements AsyncDisposable {
     this.#handler = handler
     this.#concurrency = checkInteger('options.concurrency', given.concurrency ?? 1, 1, CONCURRENCY_MAX)
     this.#leaseMs = checkMs('options.lease', given.lease ?? LEASE_MS.default, LEASE_MS.min, DAY_MS)
+    this.#storedLease = String(view.handle.backend.onClockAdvance === undefined ? this.#leaseMs : TIME_MS_MAX)
     this.#timeoutMs = given.timeout === undefined ? Infinity : checkMs('options.timeout', given.timeout, 1, DAY_MS)
     this.#graceMs = checkMs('options.grace', given.grace ?? GRACE_MS_DEFAULT, 0, DAY_MS)
     this.#onError = given.onError
@@ -97,8 +102,7 @@ export class QueueWorker implements AsyncDisposable {
     const { workers, backend } = this.#view.handle
     workers.add(this)
     onAbort(this.#stopping.signal, () => void this.#stop())
-    // The claim would otherwise take over this worker's own leases, which the test clock has ended.
-    backend.onClockAdvance?.(() => void this.#leases.renewAll().then(() => this.#requestClaim()), this.#stopping.signal)
+    backend.onClockAdvance?.(() => this.#requestClaim(), this.#stopping.signal)
     const renewing = this.#leases.run(this.#ended.signal)
     void this.#repeat(() => this.#watch())
     await this.#repeat(() => this.#claimOrWait())
@@ -169,15 +173,21 @@ export class QueueWorker implements AsyncDisposable {
     // Jobs that no handler gets must not wait for their leases, nor lose an attempt.
     if (jobs === undefined) return this.#endRuns('QUEUE.RELEASE', [token, '0'])
     const runs = jobs.map((fields) => new JobRun(asArray(fields), token, sentMs))
-    if (!this.#stopping.signal.aborted && nowMs() < this.#leases.deadlineOf(sentMs))
-      for (const run of runs) void this.#process(run)
-    else if (runs.length > 0) await this.#endRuns('QUEUE.RELEASE', [token, '0', ...runs.map(({ uid }) => uid)])
+    // The transfer of large jobs may take most of the lease, and would do so again after a release.
+    if (runs.some((run) => !this.#leases.isHeld(run))) await this.#leases.renew(runs)
+    const unused: Bytes[] = []
+    for (const run of runs)
+      if (!this.#stopping.signal.aborted && this.#leases.isHeld(run)) void this.#process(run)
+      else unused.push(run.uid)
+    if (unused.length === 0) return
+    if (!this.#stopping.signal.aborted) this.#report(unchangedError('lease_lost', LATE_CLAIM))
+    await this.#endRuns('QUEUE.RELEASE', [token, '0', ...unused])
   }
 
   /** @returns undefined if jobs may have been claimed, but the reply is lost */
   async #claim(token: string, count: number): Promise<readonly RawReply[] | undefined> {
     this.#timer.onClaimSent()
-    const args = [token, String(this.#leaseMs), String(count)]
+    const args = [token, this.#storedLease, String(count)]
     const reply = await this.#send('QUEUE.CLAIM', args, { signal: this.#releasing.signal }).catch((error: unknown) => {
       if (!(error instanceof GoKeyDbError) || error.outcome === 'unchanged' || isFinal(error)) throw error
       this.#report(error)
@@ -261,7 +271,7 @@ export class QueueWorker implements AsyncDisposable {
   async #renew(args: readonly Bytes[], timeoutMs: number): Promise<readonly RawReply[]> {
     const { signal } = this.#ended
     try {
-      return asArray((await this.#send('QUEUE.RENEW', args, { timeoutMs, signal })) ?? [])
+      return asArray((await this.#send('QUEUE.RENEW', [this.#storedLease, ...args], { timeoutMs, signal })) ?? [])
     } catch (error) {
       if (!signal.aborted) this.#report(error)
       return []

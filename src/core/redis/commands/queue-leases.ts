@@ -41,7 +41,7 @@ function findRun(queue: JobQueue, uid: ByteString, token: ByteString): JobState 
 function requeue(queue: JobQueue, uid: ByteString, state: JobState, delayMs?: number): void {
   const dueMs = delayMs === undefined ? Math.min(queue.timeMs, state.addedAt) : queue.timeMs + delayMs
   queue.active.delete(uid)
-  queue.put(queue.waiting, dueMs, [[uid, { ...state, token: undefined }]])
+  queue.put(queue.waiting, dueMs, [[uid, { ...state, token: undefined, hasStarted: true }]])
 }
 
 function expire(queue: JobQueue, uid: ByteString, leaseMs: number, { host }: Context): void {

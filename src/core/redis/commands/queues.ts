@@ -51,12 +51,12 @@ function store(queue: JobQueue, { jobs, state, dueMs }: ReturnType<typeof parseJ
 
 const add = (queue: JobQueue, args: Args): Reply => store(queue, parseJobs(queue, args))
 
-/** The last job with this id, unless it has used an attempt or is running: it may then have missed the new work. */
+/** The last job with this id, unless it has started: it may then have missed the new work. */
 function findUnstarted(queue: JobQueue, id: ByteString): { uid: ByteString; set: SortedSet } | undefined {
   const uid = queue.lists.last(listOf('id', id))
   const set = uid === undefined ? undefined : queue.setOf(uid)
   if (uid === undefined || set === undefined || set === queue.active) return undefined
-  return (queue.readState(uid).failures ?? 0) === 0 ? { uid, set } : undefined
+  return queue.readState(uid).hasStarted ? undefined : { uid, set }
 }
 
 function addWith(queue: JobQueue, [groupText, idText, mode, carrierText, ...rest]: Args): Reply {
@@ -129,7 +129,7 @@ function schedule(queue: JobQueue, [name, timing, timezone, missed, attempts, ba
   if (typeof next === 'string') throw new CommandError(`ERR invalid schedule: ${next}`)
   const stored = queue.schedules.get(id)
   const old = stored === undefined ? undefined : parseSchedule(stored)
-  const isSameTiming = old?.timing === given.timing && old.timezone === given.timezone
+  const isSameTiming = old?.timing === given.timing && (old.timezone || 'UTC') === (given.timezone || 'UTC')
   const text = encodeSchedule(isSameTiming ? { ...given, since: old.since } : given)
   if (text === stored && queue.lists.first(listOf('schedule', id)) !== undefined) return 'kept'
   queue.schedules.set(id, text)

@@ -41,6 +41,7 @@ export class JobQueue {
   readonly #published: ByteString | undefined
   readonly #keys: Keyspace
   readonly #prefix: ByteString
+  #hasDeleted = false
 
   /** @throws {CommandError} if a key has another type */
   constructor(prefix: ByteString, keys: Keyspace) {
@@ -120,6 +121,7 @@ export class JobQueue {
     this.#leave(uid, set, state)
     this.jobs.delete(uid)
     this.#states.delete(uid)
+    this.#hasDeleted = true
     if (isFollowed) this.#follow(state)
   }
 
@@ -134,7 +136,7 @@ export class JobQueue {
   /** Moves a failed job to the end of the queue and of its lists. */
   requeueFailed(uid: ByteString, state: JobState): void {
     this.#leave(uid, this.failed, state)
-    this.enqueue([uid], { ...state, position: undefined }, this.timeMs)
+    this.enqueue([uid], { ...state, position: undefined, hasStarted: true }, this.timeMs)
   }
 
   /** Adds the job of a schedule's first occurrence after `afterMs`, if the schedule exists. */
@@ -164,10 +166,13 @@ export class JobQueue {
     else this.#keys.setString(`${this.#prefix}next`, `${due} ${timeMs}`, undefined)
   }
 
-  /** Unblocks a job, or deletes orphaned entries. Either is needed only if a client has changed the keys directly. */
+  /**
+   * Unblocks a job, or deletes orphaned entries with the last job. Either is needed only if a client has changed the
+   * keys directly. Without a deleted job, the entries may be the first keys of a restore.
+   */
   #repair(): void {
     if (this.blocked.size > 0) this.#unblock(this.blocked.memberAt(0))
-    else if (this.failed.size === 0)
+    else if (this.#hasDeleted && this.failed.size === 0)
       for (const table of [this.jobs, this.#states, this.#order]) if (table.size > 0) table.deleteAt(0, table.size)
   }
 

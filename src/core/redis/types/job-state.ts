@@ -20,6 +20,8 @@ export interface JobState {
   /** The job's position in each of its FIFO lists. */
   readonly position?: number | undefined
   readonly failures?: number | undefined
+  /** Set once a run has ended without completing the job. */
+  readonly hasStarted?: true | undefined
   /** The lease token of the claim that holds the job. */
   readonly token?: ByteString | undefined
   /** The tokens of the last leases that have expired. Each has counted as a failure, which a release undoes. */
@@ -65,6 +67,7 @@ export function parseJobState(text: ByteString): JobState {
     carrier: asBytes(fields.carrier),
     position: asCount(fields.position),
     failures: asCount(fields.failures),
+    hasStarted: fields.hasStarted === true || undefined,
     token: asBytes(fields.token),
     expiredTokens: Array.isArray(expiredTokens) ? expiredTokens.flatMap((each) => asBytes(each) ?? []) : undefined,
     isRemoved: fields.isRemoved === true || undefined,
