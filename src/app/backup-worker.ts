@@ -11,10 +11,12 @@ const PROGRESS_MS = 100
 const port = parentPort!
 const send = (notice: BackupNotice): void => port.postMessage(notice)
 const pending = new Map<number, (reply: BackupReply) => void>()
+const stop = new AbortController()
 let lastId = 0
 let reportedMs = -Infinity
 
-port.on('message', (reply: BackupReply) => {
+port.on('message', (reply: BackupReply | 'abort') => {
+  if (reply === 'abort') return stop.abort()
   pending.get(reply.id)?.(reply)
   pending.delete(reply.id)
 })
@@ -31,6 +33,7 @@ const cluster: Cluster = {
 
 const observer: ProgressObserver = {
   progress(step, done, total, unit) {
+    stop.signal.throwIfAborted()
     if (performance.now() < reportedMs + PROGRESS_MS) return
     reportedMs = performance.now()
     send({ kind: 'progress', progress: { step, done, total, unit } })
@@ -43,7 +46,7 @@ try {
   const { keyCount, sizeBytes } = await backUp(
     cluster,
     files,
-    { ...(workerData as BackupJob), resume: false, keepsPartial: false },
+    { ...(workerData as BackupJob), resume: false, keepsPartial: false, signal: stop.signal },
     observer
   )
   send({ kind: 'ended', result: { keyCount, sizeBytes } })

@@ -1,6 +1,6 @@
 /** The host's side of `db.backup`. The command line's code runs in `src/app/backup-worker.ts`, and sends its requests here. */
 import { resolve } from 'node:path'
-import { abortError, GoKeyDbError, linkSignals, messageOf, unchangedError } from '../client/database/index.js'
+import { abortError, GoKeyDbError, linkSignals, messageOf, onAbort, unchangedError } from '../client/database/index.js'
 import type { Backend, BackupOptions, BackupSummary } from '../client/database/index.js'
 import type { NodePool } from '../client/http/index.js'
 import type { Failure } from './messages.js'
@@ -47,7 +47,9 @@ export const backUpInThread =
       timeoutMs = TIMEOUT_MS
     }: BackupNotice & { kind: 'request' }): Promise<BackupReply> => {
       try {
-        const { status, header, body } = await nodes.request(request, { timeoutMs, signal })
+        // The release of an export outlasts an abort, or the node would hold the export until it expires.
+        const options = { timeoutMs, signal: request.method === 'DELETE' ? undefined : signal }
+        const { status, header, body } = await nodes.request(request, options)
         return { id, status, headers: Object.fromEntries(HEADERS.map((name) => [name, header(name)])), body }
       } catch (error) {
         const isKnown = error instanceof GoKeyDbError && !signal.aborted
@@ -61,7 +63,8 @@ export const backUpInThread =
       else result = notice.result
     })
     worker.on('error', (error) => (result = { code: 'backup_failed', outcome: 'unchanged', message: messageOf(error) }))
-    // After an abort the next request fails, and the worker cleans up as after any failure.
+    // The worker cleans up as after any failure.
+    onAbort(signal, () => worker.postMessage('abort', []))
     await new Promise((done) => worker.once('exit', done))
     if (!('code' in result)) return result
     throw stop.signal.aborted ? abortError(signal, 'unchanged') : unchangedError(result.code, result.message)

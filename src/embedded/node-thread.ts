@@ -99,7 +99,7 @@ export class NodeThread implements Backend {
       try {
         return await this.#pool.request(request, { ...options, signal: ended.signal })
       } catch (error) {
-        throw this.#exiting.signal.aborted ? this.#exiting.signal.reason : error
+        throw this.#end === undefined ? error : await this.ended
       } finally {
         ended.abort()
       }

@@ -39,6 +39,8 @@ export interface BackupRequest {
   readonly force?: boolean
   /** Whether a failed backup leaves its partial file for `resume`. Default: true. */
   readonly keepsPartial?: boolean
+  /** Once it has aborted, the backup no longer replaces the file at its path. */
+  readonly signal?: AbortSignal
 }
 
 export interface BackupResult {
@@ -97,7 +99,7 @@ export const incompleteRestoreError = (): BackupError =>
 export async function backUp(
   cluster: Cluster,
   files: BackupFileManager,
-  { to, bases, resume, skipLost = false, force = false, keepsPartial = true }: BackupRequest,
+  { to, bases, resume, skipLost = false, force = false, keepsPartial = true, signal }: BackupRequest,
   observer: ProgressObserver
 ): Promise<BackupResult> {
   const chain = await openChain(files, bases, observer)
@@ -117,7 +119,7 @@ export async function backUp(
     ...(base && { base: { checksum: base.checksum, file: basename(base.path ?? base.name) } })
   }
   const job = { cluster, observer, chain, header, surveyed, skipLost }
-  if (typeof to === 'string') return await toFile(job, files, to, { resume, force, keepsPartial })
+  if (typeof to === 'string') return await toFile(job, files, to, { resume, force, keepsPartial, signal })
   try {
     return await write(job, new BackupWriter(await files.temporary(), to), NOTHING)
   } catch (cause) {
@@ -129,7 +131,12 @@ async function toFile(
   job: Job,
   files: BackupFileManager,
   path: string,
-  { resume, force, keepsPartial }: Required<Pick<BackupRequest, 'resume' | 'force' | 'keepsPartial'>>
+  {
+    resume,
+    force,
+    keepsPartial,
+    signal
+  }: Required<Pick<BackupRequest, 'resume' | 'force' | 'keepsPartial'>> & { readonly signal: AbortSignal | undefined }
 ): Promise<BackupResult> {
   const target = await resolveTarget(path)
   for (const { file, name } of job.chain) {
@@ -153,6 +160,7 @@ async function toFile(
     })
     const backup = await checkFile({ name: target.partialPath, file, path: undefined }, job.observer)
     if (!force) await rejectMuchSmaller(job, files, backup, target.path)
+    signal?.throwIfAborted()
     await publish(file, target)
     if (backup.isResumed) job.observer.note(resumedWarning(path))
   } catch (cause) {
