@@ -11,10 +11,10 @@ export class RateLimitStore {
   readonly #view: Database
   #windowMs = 60_000
 
-  /** The default prefix is `rate-limit:`. @throws {GoKeyDbError} `invalid_argument` for an invalid one */
-  constructor(db: Database, { prefix = 'rate-limit:' }: { readonly prefix?: string | undefined } = {}) {
-    this.prefix = prefix
-    this.#view = db.prefix(prefix)
+  /** The default prefix is `rate-limit:`. @throws {GoKeyDbError} `invalid_argument` for an invalid or undefined one */
+  constructor(db: Database, options?: { readonly prefix?: string }) {
+    this.prefix = { prefix: 'rate-limit:', ...options }.prefix
+    this.#view = db.prefix(this.prefix)
   }
 
   /** Takes the limiter's window, in ms. */

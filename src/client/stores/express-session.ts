@@ -4,7 +4,7 @@ import type { Database } from '../database/index.js'
 /** The options of `createSessionStore`. */
 export interface SessionStoreOptions {
   /** Comes before each session's id. Default: `session:`. */
-  readonly prefix?: string | undefined
+  readonly prefix?: string
   /** How long a session whose cookie has no expiry is kept after its last request, in ms. Default: a day. */
   readonly ttl?: number | undefined
 }
@@ -27,13 +27,14 @@ function respond(callback: Callback | undefined, work: () => Promise<unknown>): 
  * Creates a store that keeps each session as JSON, until its cookie expires:
  * `session({ store: createSessionStore(session, db), … })`. Errors of the database go to Express' error handler.
  * @param session the default export of express-session, whose class `Store` is extended
- * @throws {GoKeyDbError} `invalid_argument` for an invalid prefix
+ * @throws {GoKeyDbError} `invalid_argument` for an invalid or undefined prefix
  */
 export function createSessionStore<Store>(
   session: { readonly Store: abstract new () => Store },
   db: Database,
-  { prefix = 'session:', ttl = 86_400_000 }: SessionStoreOptions = {}
+  options?: SessionStoreOptions
 ): Store {
+  const { prefix, ttl = 86_400_000 } = { prefix: 'session:', ...options }
   const view = db.prefix(prefix).json()
   const ttlOf = ({ cookie }: Session): number =>
     cookie?.expires ? Math.max(1, new Date(cookie.expires).getTime() - Date.now()) : ttl

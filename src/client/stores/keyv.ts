@@ -6,15 +6,15 @@ import type { Database } from '../database/index.js'
  * stays open when Keyv disconnects.
  */
 export class KeyvStore {
-  /** Set by Keyv 5. Each namespace has a prefix of its own, so each Keyv needs its own store. */
+  /** Set by Keyv. Version 6 sets it only for a store that has all the methods below. Each namespace has a prefix of its own, so each Keyv needs its own store. */
   namespace?: string | undefined
   /** Keyv 5 iterates only over the stores whose dialect it knows. */
   readonly opts = { dialect: 'redis', url: '' }
   readonly #root: Database
 
-  /** The default prefix is `keyv:`. @throws {GoKeyDbError} `invalid_argument` for an invalid one */
-  constructor(db: Database, { prefix = 'keyv:' }: { readonly prefix?: string | undefined } = {}) {
-    this.#root = db.prefix(prefix)
+  /** The default prefix is `keyv:`. @throws {GoKeyDbError} `invalid_argument` for an invalid or undefined one */
+  constructor(db: Database, options?: { readonly prefix?: string }) {
+    this.#root = db.prefix({ prefix: 'keyv:', ...options }.prefix)
   }
 
   get #view(): Database {
@@ -35,6 +35,26 @@ export class KeyvStore {
   async set(key: string, value: string, ttl?: number): Promise<boolean> {
     await this.#view.set(key, value, { ttl: Number.isFinite(ttl) ? Math.max(1, Math.ceil(ttl!)) : undefined })
     return true
+  }
+
+  /** Like `set` for each entry. */
+  async setMany(entries: Array<{ key: string; value: unknown; ttl?: number }>): Promise<boolean[]> {
+    return Promise.all(entries.map(({ key, value, ttl }) => this.set(key, value as string, ttl)))
+  }
+
+  /** Whether a key exists. */
+  async has(key: string): Promise<boolean> {
+    return this.#view.has(key)
+  }
+
+  /** Like `has` for each key. */
+  async hasMany(keys: string[]): Promise<boolean[]> {
+    return Promise.all(keys.map((key) => this.has(key)))
+  }
+
+  /** Deletes keys. @returns whether all of them existed */
+  async deleteMany(keys: string[]): Promise<boolean> {
+    return (await this.#view.deleteMany(keys)) === keys.length
   }
 
   /** Deletes a key. @returns whether it existed */

@@ -28,8 +28,18 @@ it('Keyv 6 expires, iterates and clears by namespace', async () => {
   for await (const entry of one.iterator()) entries.push(entry)
   expect(entries).toEqual([['a', { n: 1 }]])
   expect((await db.page({ prefix: 'six:' })).entries[0].expiresAt).toBeGreaterThan(Date.now())
+  expect((await db.page({ prefix: 'six:' })).entries[0].expiresAt).toBeLessThan(Date.now() + 61_000)
+  await new Keyv6(new KeyvStore(db, { prefix: 'six:' })).clear()
+  await one.setMany([{ key: 'b', value: 1, ttl: 60_000 }])
+  expect((await db.page({ prefix: 'six:' })).entries[1].expiresAt).toBeLessThan(Date.now() + 61_000)
+  expect([await one.hasMany(['a', 'c']), await one.deleteMany(['b'])]).toEqual([[true, false], [true]])
   await one.clear()
   expect([await one.get('a'), await other.get('a')]).toEqual([undefined, 2])
+})
+
+it('a prefix that is undefined by mistake is an error', () => {
+  for (const Store of [KeyvStore, RateLimitStore]) expect(() => new Store(db, { prefix: undefined })).toThrow(/prefix/)
+  expect(() => createSessionStore(session, db, { prefix: undefined })).toThrow(/prefix/)
 })
 
 async function serve(...handlers) {
