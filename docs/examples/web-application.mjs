@@ -50,7 +50,7 @@ async function handle(request, response) {
         window: 600_000
       })
       if (allowed) return 'Nothing was found.\n'
-      response.writeHead(429, { 'retry-after': Math.ceil(resetIn / 1000) })
+      response.writeHead(429, { 'retry-after': String(Math.ceil(resetIn / 1000)) })
       return 'Too many requests.\n'
     }
     case 'GET /health': {

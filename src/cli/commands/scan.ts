@@ -82,7 +82,7 @@ async function scan(request: ScanAction, { backend, database, json, streams }: S
   }
   const handle = new BackendHandle(backend)
   for await (const page of prefetchPages((signal) =>
-    handle.pages({ ...request, database }, { signal }, onLost, PAGE_KEY_COUNT)
+    handle.pages({ ...request, database }, { signal }, { onLost, pageKeyCount: PAGE_KEY_COUNT })
   )) {
     if (page.length === 0) continue
     isEmpty = false

@@ -22,6 +22,17 @@ import { UpdateQueue } from './update-queue.js'
 /** The maximum number of keys in one page of a listing. */
 const PAGE_KEY_COUNT = 1000
 
+interface PagingOptions {
+  /** Gets the error for each lost value, and the scan continues. Without it, the first is thrown. */
+  readonly onLost?: ((error: GoKeyDbError) => void) | undefined
+  /** The most keys of one page. */
+  readonly pageKeyCount?: number
+  /** The most keys of the first page. Later ones grow, so that skipping keys does not cost a request for each. */
+  readonly firstKeyCount?: number
+  /** Whether the caller runs within `call`. If not, each page is a call. */
+  readonly isInCall?: boolean
+}
+
 /** An open backend, which all views of a `Database` share. It tracks the calls that `close` has to wait for. */
 export class BackendHandle {
   readonly backend: Backend
@@ -100,37 +111,27 @@ export class BackendHandle {
     return this.request(options, program.isReadOnly ? 'unchanged' : 'unknown', () => this.backend.run(program, options))
   }
 
-  /**
-   * The pages of a scan, with at most `limit` keys in all, which may be Infinity. The timeout holds for each page.
-   * @param onLost gets the error for each lost value, and the scan continues. Without it, the first is thrown
-   * @param pageKeyCount the most keys of one page
-   */
+  /** The pages of a scan, with at most `limit` keys in all, which may be Infinity. The timeout holds for each page. */
   async *pages(
-    { skipsCollections = false, ...request }: ScanRequest & { readonly skipsCollections?: boolean },
+    request: ScanRequest,
     options: RequestOptions,
-    onLost?: (error: GoKeyDbError) => void,
-    pageKeyCount = PAGE_KEY_COUNT
+    { onLost, pageKeyCount = PAGE_KEY_COUNT, firstKeyCount = request.limit, isInCall = false }: PagingOptions = {}
   ): AsyncGenerator<readonly StoredEntry[], void> {
-    let limit = Math.min(request.limit, pageKeyCount)
+    let limit = Math.min(firstKeyCount, pageKeyCount)
     let cursor: string | undefined
     for (let left = request.limit; left > 0;) {
       const next = { ...request, limit, cursor }
-      const page = await this.call(
-        () => this.request(options, 'unchanged', () => this.backend.scan(next, options)),
-        'scan',
-        request.database,
-        request.prefix
-      )
+      const scan = (): ReturnType<Backend['scan']> =>
+        this.request(options, 'unchanged', () => this.backend.scan(next, options))
+      const page = await (isInCall ? scan() : this.call(scan, 'scan', request.database, request.prefix))
       if (page.lost !== undefined) {
         const error = unchangedError('value_lost', page.lost)
         if (onLost === undefined) throw error
         onLost(error)
       }
-      const entries = skipsCollections ? page.entries.filter(({ type }) => type === undefined) : page.entries
-      // Larger pages keep a small limit from costing a request for each skipped key.
-      if (entries.length < page.entries.length) limit = Math.min(4 * limit, pageKeyCount)
-      yield entries.slice(0, left)
-      left = page.cursor === undefined ? 0 : left - entries.length
+      yield page.entries.slice(0, left)
+      left = page.cursor === undefined ? 0 : left - page.entries.length
+      limit = Math.min(4 * limit, pageKeyCount, left)
       cursor = page.cursor
     }
   }

@@ -40,12 +40,22 @@ export async function runCommands(
 
 const toSet = (names: string): ReadonlySet<string> => new Set(names.split(/\s+/))
 /** The commands whose only key is their first argument, as far as views and transactions need to know. */
-const KEY_READS = toSet(`GET GETRANGE STRLEN GETBIT BITCOUNT BITPOS TYPE TTL PTTL PEXPIRETIME
-  HGET HMGET HGETALL HKEYS HVALS HLEN HEXISTS LINDEX LLEN LPOS LRANGE SCARD SISMEMBER SMISMEMBER SMEMBERS
-  ZCARD ZCOUNT ZLEXCOUNT ZMSCORE ZRANGE ZRANK ZREVRANK ZSCORE GEODIST GEOPOS GEOSEARCH XLEN XPENDING XRANGE XREVRANGE`)
-const KEY_WRITES = toSet(`SET APPEND SETRANGE GETDEL INCRBY INCRBYFLOAT SETBIT BITFIELD PEXPIRE PEXPIREAT PERSIST PFADD
-  HSET HSETNX HDEL HINCRBY HINCRBYFLOAT LPUSH RPUSH LPOP RPOP LINSERT LREM LSET LTRIM SADD SREM SPOP
-  ZADD ZINCRBY ZREM ZPOPMIN ZPOPMAX ZREMRANGEBYLEX ZREMRANGEBYRANK ZREMRANGEBYSCORE GEOADD XADD XDEL XTRIM XACK`)
+const KEY_READS = toSet(`GET GETRANGE STRLEN GETBIT BITCOUNT BITPOS BITFIELD_RO TYPE TTL PTTL EXPIRETIME PEXPIRETIME
+  HGET HMGET HGETALL HKEYS HVALS HLEN HEXISTS HSTRLEN HSCAN LINDEX LLEN LPOS LRANGE SCARD SISMEMBER SMISMEMBER SMEMBERS
+  SSCAN ZCARD ZCOUNT ZLEXCOUNT ZMSCORE ZRANGE ZRANGEBYLEX ZRANGEBYSCORE ZRANK ZREVRANGE ZREVRANGEBYLEX ZREVRANGEBYSCORE
+  ZREVRANK ZSCAN ZSCORE GEODIST GEOHASH GEOPOS GEOSEARCH XLEN XPENDING XRANGE XREVRANGE`)
+const KEY_WRITES = toSet(`SET SETNX SETEX PSETEX APPEND SETRANGE GETSET GETDEL GETEX INCR DECR INCRBY DECRBY INCRBYFLOAT
+  SETBIT BITFIELD EXPIRE EXPIREAT PEXPIRE PEXPIREAT PERSIST PFADD HSET HSETNX HDEL HINCRBY HINCRBYFLOAT LPUSH RPUSH LPUSHX
+  RPUSHX LPOP RPOP LINSERT LREM LSET LTRIM SADD SREM SPOP ZADD ZINCRBY ZREM ZPOPMIN ZPOPMAX ZREMRANGEBYLEX
+  ZREMRANGEBYRANK ZREMRANGEBYSCORE GEOADD XADD XDEL XTRIM XACK XCLAIM XAUTOCLAIM`)
+/** The commands whose arguments are all keys. They count as those above if they have only one. */
+const [ALL_KEY_READS, ALL_KEY_WRITES] = [toSet('EXISTS PFCOUNT'), toSet('DEL UNLINK')]
+
+function kindOf(name: string, argumentCount: number): 'read' | 'write' | 'other' {
+  if (argumentCount === 0) return 'other'
+  if (KEY_READS.has(name) || (argumentCount === 1 && ALL_KEY_READS.has(name))) return 'read'
+  return KEY_WRITES.has(name) || (argumentCount === 1 && ALL_KEY_WRITES.has(name)) ? 'write' : 'other'
+}
 
 /** Validates a command, and gives its key the view's prefix. `other` stands for a command with unknown keys. */
 export function parseCommand(
@@ -56,7 +66,7 @@ export function parseCommand(
   if (!Array.isArray(given) || typeof words[0] !== 'string')
     throw mustBe('command', "an array that begins with a name, such as ['PFADD', 'visitors', 'ada']", given)
   const [name, args] = [words[0].toUpperCase(), Array.from(words, encodeArgument).slice(1)]
-  const kind = args.length === 0 ? 'other' : KEY_READS.has(name) ? 'read' : KEY_WRITES.has(name) ? 'write' : 'other'
+  const kind = kindOf(name, args.length)
   if (scope.prefix === '') return { command: [words[0], ...args], kind }
   if (kind === 'other')
     throw invalidArgument(

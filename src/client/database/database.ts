@@ -33,7 +33,7 @@ import { BYTES, decodeTextKey, jsonEncoding, TEXT } from './encodings.js'
 import type { Schema } from './encodings.js'
 import { closedError, GoKeyDbError, isTemporary, throwToCaller, unchangedError } from './errors.js'
 import { BackendHandle } from './backend-handle.js'
-import { decodeListed, PAGE, PAGE_LIMIT_MAX, readPages } from './listing.js'
+import { decodeListed, decodeListedKey, PAGE, PAGE_LIMIT_MAX, readRange, undecoded } from './listing.js'
 import { acquire, lostError } from './lock.js'
 import type { Lock, LockOptions } from './lock.js'
 import { andThen, resolveAll } from './maybe-promise.js'
@@ -59,6 +59,7 @@ import type {
   ExpiryOptions,
   FenceOptions,
   Health,
+  InvalidValueOptions,
   KeyInput,
   ListOptions,
   PageOptions,
@@ -70,7 +71,7 @@ import type {
   WatchOptions,
   WriteOptions
 } from './types.js'
-import { addPrefix, removePrefix, decodeEntry, decodeSum } from './view.js'
+import { addPrefix, decodeEntry, decodeSum } from './view.js'
 import type { Scope, View } from './view.js'
 import { Watch } from './watch.js'
 
@@ -171,7 +172,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * `invalid_argument`, and a read with `invalid_value`. The `cause` has the schema's issues.
    *
    * The schema's output is stored, and parsed again at each read. A write also rejects if that would not give an equal
-   * value, as with a transform that multiplies. `incr` does not use the schema.
+   * value, as with a transform that multiplies. A Date is stored as its ISO text, and read back where the schema has a
+   * date, or a codec from that text; not from a number. `incr` does not use the schema.
    */
   json<JsonInput, Json>(schema: Schema<JsonInput, Json>): Database<Json, JsonInput, Key>
   json<JsonInput, Json>(schema?: Schema<JsonInput, Json>): Database<Json, JsonInput, Key> {
@@ -199,14 +201,17 @@ export class Database<Value = string, Input = Value, Key = string> implements As
 
   /**
    * Returns the values in the order of `keys`, with undefined for a missing key. Each key is read separately; use
-   * `atomic()` for a consistent snapshot.
+   * `atomic()` for a consistent snapshot. With `onInvalid`, a value that this view cannot decode counts as missing.
    */
-  getMany(keys: Iterable<KeyInput>, options?: ReadOptions): Promise<Array<Value | undefined>> {
+  getMany(keys: Iterable<KeyInput>, options?: ReadOptions & InvalidValueOptions): Promise<Array<Value | undefined>> {
     return this.#call('getMany', undefined, () => {
-      const checked = parseReadOptions(options)
-      return runInBatches(checkKeys(this.#view, keys), false, async (key) =>
-        decodeValue(this.#view, await readKey(this.#view, key, checked))
-      )
+      const given = checkOptions(options, [...READ, 'onInvalid'])
+      const checked = parseRequestOptions(given)
+      return runInBatches(checkKeys(this.#view, keys), false, async (key) => {
+        const found = await readKey(this.#view, key, checked)
+        if (given.onInvalid === undefined || found?.value === undefined) return decodeValue(this.#view, found)
+        return (await decodeListed(this.#view, found, given))?.value
+      })
     })
   }
 
@@ -361,7 +366,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   update<Next extends Input | Value | typeof DELETE>(
     key: KeyInput,
     change: (value: Value | undefined) => Next | Promise<Next>,
-    options?: UpdateOptions<Input>
+    options?: UpdateOptions
   ): Promise<Next extends typeof DELETE ? undefined : Value> {
     const { handle, database } = this.#view
     return this.#call('update', key, async () => {
@@ -464,18 +469,19 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * exists throughout comes exactly once, also while nodes fail. Collections and queues are skipped, and so are the
    * values that this view cannot decode, which go to `onInvalid`.
    */
-  async *list(options?: ListOptions): AsyncGenerator<Entry<Value, Key>, void> {
-    for await (const page of readPages(this.#view, options, true))
-      for (const stored of page) {
-        const entry = await decodeListed(this.#view, stored, options)
-        if (entry !== undefined) yield entry
-      }
+  list(options?: ListOptions): AsyncGenerator<Entry<Value, Key>, void> {
+    const decode = (stored: StoredEntry): Promise<Entry<Value, Key> | undefined> =>
+      decodeListed(this.#view, stored, options)
+    return readRange(this.#view, options, { withValues: true, decode })
   }
 
-  /** Like `list`, but only the keys, including those of collections and queues. */
-  async *keys(options?: ListOptions): AsyncGenerator<Key, void> {
-    for await (const page of readPages(this.#view, options, false))
-      for (const { key } of page) yield removePrefix(this.#view, key)
+  /**
+   * Like `list`, but only the keys, including those of collections and queues.
+   * @throws {GoKeyDbError} `invalid_value` for a key that is not UTF-8, unless `onInvalid` is given
+   */
+  keys(options?: ListOptions): AsyncGenerator<Key, void> {
+    const decode = ({ key }: StoredEntry): Key | undefined => decodeListedKey(this.#view, key, options)
+    return readRange(this.#view, options, { withValues: false, decode })
   }
 
   /**
@@ -488,8 +494,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       checkInteger('options.limit', limit, 1, PAGE_LIMIT_MAX)
       const found: StoredEntry[] = []
       // One more key shows whether another page follows.
-      for await (const part of readPages(this.#view, { ...range, limit: limit + 1 }, true, parseCursor(cursor)))
-        found.push(...part)
+      const listing = { withValues: true, decode: undecoded, after: parseCursor(cursor), isInCall: true }
+      for await (const stored of readRange(this.#view, { ...range, limit: limit + 1 }, listing)) found.push(stored)
       const entries: Array<Entry<Value, Key>> = []
       for (const stored of found.slice(0, limit)) {
         const entry = await decodeListed(this.#view, stored, range)
@@ -513,7 +519,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
         return await handle.request(checked, 'unchanged', () => handle.backend.count(database, checked))
       let count = 0
       const prefix = 'prefix' in given ? checkKey('options.prefix', given.prefix) : ''
-      for await (const page of readPages(this.#view, { ...given, prefix, order: 'any' }, false)) count += page.length
+      const listing = { withValues: false, decode: undecoded, isInCall: true }
+      for await (const _ of readRange(this.#view, { ...given, prefix, order: 'any' }, listing)) count++
       return count
     })
   }

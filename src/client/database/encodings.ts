@@ -33,6 +33,8 @@ export interface Encoding<Value> {
    * @throws {GoKeyDbError} `invalid_argument`, also if `decode` would not return an equal value
    */
   encode(name: string, given: unknown, replaced?: Bytes): MaybePromise<Bytes>
+  /** Like `encode`, without the schema, which would strip fields. */
+  encodeUnchecked?(name: string, given: unknown): Bytes
   /** Decodes a stored value. @throws {GoKeyDbError} `invalid_value` */
   decode(stored: Bytes, key: Bytes): MaybePromise<Value>
 }
@@ -218,6 +220,7 @@ export function jsonEncoding<Value>(schema: Schema<unknown, Value> | undefined):
   }
   return {
     encode,
+    encodeUnchecked: encodeJson,
     decode: (stored, key) => parse(schema, decodeJson(stored, key), (reason, cause) => invalidValue(key, reason, cause))
   }
 }

@@ -13,8 +13,9 @@ import type { Bound, StoredEntry } from './backend.js'
 import { compareBytes } from './bytes.js'
 import type { Bytes } from './bytes.js'
 import { GoKeyDbError } from './errors.js'
+import type { MaybePromise } from './maybe-promise.js'
 import type { Entry, ListOptions } from './types.js'
-import { addPrefix, tryDecode, tryKey } from './view.js'
+import { addPrefix, reportInvalid, tryDecode, tryKey } from './view.js'
 import type { Scope, View } from './view.js'
 
 const RANGE = [
@@ -35,13 +36,22 @@ const LIST = [...RANGE, 'order'] as const
 export const PAGE = [...RANGE, 'cursor'] as const
 export const PAGE_LIMIT_MAX = 10_000
 
-/** @param after a key at which an earlier page ended */
-export function readPages(
+interface Listing<Item> {
+  readonly withValues: boolean
+  /** Returns undefined for an entry that is skipped, and does not count towards the limit. */
+  readonly decode: (stored: StoredEntry) => MaybePromise<Item | undefined>
+  /** A key at which an earlier page ended. */
+  readonly after?: Bytes | undefined
+  /** Whether the caller runs within `BackendHandle.call`. */
+  readonly isInCall?: boolean
+}
+
+/** The decoded entries of a range. With values, collections are skipped. */
+export async function* readRange<Item>(
   view: Scope,
   options: ListOptions | undefined,
-  withValues: boolean,
-  after?: Bytes
-): AsyncGenerator<readonly StoredEntry[], void> {
+  { withValues, decode, after, isInCall = false }: Listing<Item>
+): AsyncGenerator<Item, void> {
   const { handle, database } = view
   const given = checkOptions(options, LIST)
   const reverse = checkBoolean('options.reverse', given.reverse)
@@ -50,11 +60,11 @@ export function readPages(
     upper = { key: after, isIncluded: false }
   if (after !== undefined && !reverse && (lower === undefined || compareBytes(after, lower.key) >= 0))
     lower = { key: after, isIncluded: false }
-  const limit =
+  let left =
     given.limit === undefined || given.limit === Infinity ? Infinity : checkInteger('options.limit', given.limit, 0)
   for (const name of ['onLost', 'onInvalid'] as const)
     if (given[name] !== undefined) checkFunction(`options.${name}`, given[name])
-  return handle.pages(
+  const pages = handle.pages(
     {
       database,
       prefix:
@@ -64,23 +74,44 @@ export function readPages(
       reverse,
       order: checkChoice('options.order', given.order, ['bytes', 'any']) ?? 'bytes',
       withValues,
-      skipsCollections: withValues,
-      // An empty range gets limit 0, because a node rejects swapped bounds, and over HTTP an empty upper bound means
-      // unbounded.
-      limit:
-        upper !== undefined && (upper.key.length === 0 || compareBytes(lower?.key ?? '', upper.key) > 0) ? 0 : limit
+      limit: Infinity
     },
     parseRequestOptions(given),
-    given.onLost
+    { onLost: given.onLost, firstKeyCount: left, isInCall }
   )
+  // A node rejects swapped bounds, and over HTTP an empty upper bound means unbounded.
+  const isEmpty = upper !== undefined && (upper.key.length === 0 || compareBytes(lower?.key ?? '', upper.key) > 0)
+  if (isEmpty || left === 0) return
+  for await (const page of pages)
+    for (const stored of page) {
+      const decoded = withValues && stored.type !== undefined ? undefined : decode(stored)
+      const item = decoded instanceof Promise ? await decoded : decoded
+      if (item === undefined) continue
+      yield item
+      if (--left === 0) return
+    }
 }
+
+/** Decodes a listed key. Without `onInvalid`, one that is not the text that the view needs is an error. */
+export function decodeListedKey<Key>(
+  view: View<unknown, Key>,
+  stored: Bytes,
+  { onInvalid }: ListOptions = {}
+): Key | undefined {
+  const [key, error] = tryKey(view, stored)
+  if (error === undefined) return key
+  if (onInvalid === undefined) throw error
+  onInvalid(error, key as Bytes)
+  return undefined
+}
+
+export const undecoded = (stored: StoredEntry): StoredEntry => stored
 
 /** Decodes a listed entry. @returns undefined after reporting a value that the view cannot decode */
 export async function decodeListed<Value, Key>(
   view: View<Value, Key>,
   { key: stored, value = '', revision, expiresAtMs: expiresAt }: StoredEntry,
-  // oxlint-disable-next-line no-console -- a skipped value must not be silent
-  { onInvalid = (error) => console.error('gokeydb: a listing has skipped a value:', error) }: ListOptions = {}
+  { onInvalid = reportInvalid }: ListOptions = {}
 ): Promise<Entry<Value, Key> | undefined> {
   const [key, keyError] = tryKey(view, stored)
   const decoded = keyError ?? (await tryDecode(view, value, stored))

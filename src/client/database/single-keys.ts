@@ -69,18 +69,22 @@ export async function writeForResult(view: Scope, operation: Operation, given: W
 async function repaired(
   view: View<unknown, unknown>,
   found: StoredEntry | undefined,
-  repair: UpdateOptions<unknown>['repair']
+  repair: UpdateOptions['repair']
 ): Promise<StoredEntry | undefined> {
   if (repair === undefined || found?.value === undefined) return found
   if (!((await tryDecode(view, found.value, found.key)) instanceof GoKeyDbError)) return found
-  return { ...found, value: await view.encoding.encode('the result of repair', repair(jsonOrText(found.value))) }
+  const [name, result] = ['the result of repair', repair(jsonOrText(found.value))]
+  return {
+    ...found,
+    value: await (view.encoding.encodeUnchecked?.(name, result) ?? view.encoding.encode(name, result))
+  }
 }
 
 export async function updateKey<Value>(
   view: View<Value, unknown>,
   key: Bytes,
   change: (value: Value | undefined) => unknown,
-  given: UpdateOptions<unknown>
+  given: UpdateOptions
 ): Promise<Value | undefined> {
   const { encoding, handle } = view
   const { signal, timeout } = given

@@ -80,7 +80,7 @@ export interface SetExpiryOptions extends Omit<ExpiryOptions, 'ttl'> {
  * Which keys to list. The prefix, the bounds and the limit all narrow the range, and none may be given as undefined.
  * Keys are ordered by their bytes.
  */
-export interface ListOptions extends ReadOptions {
+export interface ListOptions extends ReadOptions, InvalidValueOptions {
   readonly prefix?: KeyInput
   /** Lists only keys that sort after this one. */
   readonly gt?: KeyInput
@@ -105,20 +105,24 @@ export interface ListOptions extends ReadOptions {
    * as usual.
    */
   readonly onLost?: ((error: GoKeyDbError) => void) | undefined
+}
+
+/** Options of reads of many values. */
+export interface InvalidValueOptions {
   /**
-   * Called with the error `invalid_value` and the key for each entry that this view cannot decode. The listing then
-   * continues without it. Default: `console.error`.
+   * Called with the error `invalid_value` for each value that this view cannot decode, and with its key, field or
+   * offset. The read then continues without it. Default for an iteration or a page: `console.error`.
    */
   readonly onInvalid?: ((error: GoKeyDbError, key: KeyInput) => void) | undefined
 }
 
 /** Options of `db.update`. */
-export interface UpdateOptions<Input = string> extends FenceOptions, SetExpiryOptions {
+export interface UpdateOptions extends FenceOptions, SetExpiryOptions {
   /**
-   * Called if the stored value does not fit this view, with its JSON value, or else its text. `change` then gets the
-   * result instead. Default: `update` rejects with `invalid_value`.
+   * Called if the stored value does not fit this view, with its JSON value, or else its text. The result is read in
+   * place of the stored value. Default: `update` rejects with `invalid_value`.
    */
-  readonly repair?: ((stored: unknown) => Input) | undefined
+  readonly repair?: ((stored: unknown) => unknown) | undefined
 }
 
 /** Which page to read. */

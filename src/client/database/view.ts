@@ -1,4 +1,4 @@
-import { checkInteger, checkKey, checkNotUndefined, checkPrefix, invalidArgument, mustBe } from './arguments.js'
+import { checkInteger, checkKey, checkNotUndefined, invalidArgument, mustBe } from './arguments.js'
 import type { OperationResult, Program, ProgramResponse, StoredEntry, TransactionResponse } from './backend.js'
 import { bytesOf, compareBytes, joinBytes, lossyTextOf, quoteKey } from './bytes.js'
 import type { Bytes } from './bytes.js'
@@ -32,7 +32,7 @@ export interface View<Value, Key> extends Scope {
 /** Validates a key of a view, or a prefix or bound of its keys. @returns it with the view's prefix */
 export function addPrefix({ prefix }: Pick<Scope, 'prefix'>, name: string, given: unknown, check = checkKey): Bytes {
   if (prefix === '') return check(name, given)
-  return check(name, joinBytes(prefix, checkPrefix(name, given)))
+  return check(name, joinBytes(prefix, check(name, given)))
 }
 
 /** A stored key or channel as the view returns it. */
@@ -49,6 +49,11 @@ export function tryKey<Key>(view: View<unknown, Key>, stored: Bytes): readonly [
     return [removePrefix(view, lossyTextOf(stored)), error as GoKeyDbError]
   }
 }
+
+/** The default of the option `onInvalid`. */
+export const reportInvalid = (error: GoKeyDbError): void =>
+  // oxlint-disable-next-line no-console -- a skipped value must not be silent
+  console.error('gokeydb: a listing has skipped a value:', error)
 
 /** Decodes a value. @returns the error if the view cannot */
 export async function tryDecode<Value>(

@@ -19,10 +19,12 @@ export const NODE_CASES: typeof CASES = {
     await view.set('later', '1')
     await db.backup(next, { base: full })
     await rejects(db.backup(join(folder, 'missing/file')), 'backup_failed', /missing/)
-    await rejects(
-      db.backup(join(folder, 'aborted'), { onProgress: () => Promise.reject(new Error('stop')) as never }),
-      'aborted'
-    )
+    // More than the exports that a node holds at a time.
+    for (const _ of range(17))
+      await rejects(
+        db.backup(join(folder, 'aborted'), { onProgress: () => Promise.reject(new Error('stop')) as never }),
+        'aborted'
+      )
     equal(readdirSync(folder), ['full', 'next'])
     const other = await open({ port: 0 })
     const { code, err } = await runInProcess(['restore', full, next, `--url=${other.url}`])
@@ -49,15 +51,18 @@ export const NODE_CASES: typeof CASES = {
     const handle = async (id: string): Promise<void> => {
       await view.set(id, '1')
       await view.hash('h').get(id)
+      await view.page()
       await db.transaction((tx) => tx.with(view.queue('q')).add(id))
     }
     await Promise.all(range(5).map((id) => request.run(String(id), handle, String(id))))
-    await eventually(async () => seen.length >= 20)
+    await eventually(async () => seen.length >= 25)
     for (const [name, listener] of listeners) unsubscribe(name, listener)
     jobs.unbindStore(request)
     await worker.close()
     const expected = (id: number): string[] =>
-      [`set traced:${id}`, 'HGET traced:h', 'transaction undefined', 'has traced:job'].map((each) => `${id} ${each}`)
+      [`set traced:${id}`, 'HGET traced:h', 'page undefined', 'transaction undefined', 'has traced:job'].map(
+        (each) => `${id} ${each}`
+      )
     equal(seen.sort(), range(5).flatMap(expected).sort())
   }
 }

@@ -58,7 +58,10 @@ export const VIEW_CASES: Readonly<Record<string, (db: Database) => Promise<void>
       [await take(tenant.byteKeys().keys({ lt: 'b' })), await take(tenant.hash('h'))],
       [[new Uint8Array([97])], [['field', 'v']]]
     )
-    await rejects(tenant.command(['RENAME', 'a', 'b']), 'invalid_argument', /without a prefix/)
+    for (const name of ['RENAME', 'DEL'])
+      await rejects(tenant.command([name, 'a', 'b']), 'invalid_argument', /without a prefix/)
+    equal([await tenant.command(['EXISTS', 'c']), await tenant.command(['DEL', 'z'])], [1, 0])
+    await rejects(root.prefix('ü:7').delete(''), 'invalid_argument', /must not be empty/)
     await rejects(
       tenant.set('a', '', { fence: { key: 'z', database: 61, token: 1 } }),
       'invalid_argument',
@@ -171,7 +174,21 @@ export const VIEW_CASES: Readonly<Record<string, (db: Database) => Promise<void>
     equal([page.entries.length, page.cursor !== undefined, skipped], [1, true, ['b', 'b']])
     await plain.set(new Uint8Array([255]), '9')
     equal([(await take(numbers.list({ gt: 'b', onInvalid }))).length, skipped.at(-1)], [1, '\ufffd'])
+    equal(await take(numbers.keys({ gt: 'b', onInvalid })), ['c'])
     await plain.delete(new Uint8Array([255]))
+    equal((await take(numbers.list({ gt: 'a', limit: 1, onInvalid })))[0]?.value, 3)
+    skipped.length = 0
+    equal(await numbers.getMany(['b', 'c'], { onInvalid }), [undefined, 3])
+    await plain.hash('hash').setMany(Object.entries({ good: '1', bad: '"2"' }))
+    await plain.listView('list').pushMany(['1', '"2"', '3'])
+    equal(await take(numbers.hash('hash').entries({ onInvalid })), [['good', 1]])
+    equal(
+      [await take(numbers.listView('list').values({ onInvalid })), skipped],
+      [
+        [1, 3],
+        ['b', 'bad', '1']
+      ]
+    )
     const watch = numbers.watch({ key: 'b', previous: true })
     await watch.ready
     await plain.set('b', '"4"')
@@ -191,6 +208,14 @@ export const VIEW_CASES: Readonly<Record<string, (db: Database) => Promise<void>
         [false, 5, undefined]
       ]
     )
+  },
+
+  async 'repairs a value without losing its Dates, or the fields that the schema does not know'(db) {
+    const stored = { status: 'pending', at: new Date(1).toISOString(), assignee: 'ada' }
+    await db.json().set('repaired', stored)
+    const view = db.json(v.object({ status: v.literal('open'), at: v.date() }))
+    await view.update('repaired', (old) => old!, { repair: (old) => ({ ...(old as object), status: 'open' }) })
+    equal(await db.json().get('repaired'), { ...stored, status: 'open' })
   },
 
   async 'reports its health and its metrics'(db) {

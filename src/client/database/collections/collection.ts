@@ -1,16 +1,16 @@
 import { checkBoolean, checkInteger, checkList, checkValue } from '../arguments.js'
 import type { Command, RawReply } from '../backend.js'
-import { textOf } from '../bytes.js'
+import { quoteKey, textOf } from '../bytes.js'
 import type { Bytes } from '../bytes.js'
 import { asArray, asBytes } from '../commands.js'
-import { GoKeyDbError } from '../errors.js'
+import { GoKeyDbError, unchangedError } from '../errors.js'
 import { andThen, resolveAll } from '../maybe-promise.js'
 import type { MaybePromise } from '../maybe-promise.js'
 import type { Attempt } from '../transactions/attempt.js'
 import { createDirectExecutor, createTransactionExecutor } from '../transactions/executor.js'
 import type { Executor } from '../transactions/executor.js'
-import type { CallOptions, KeyInput, RangeOptions, WriteResult } from '../types.js'
-import { addPrefix } from '../view.js'
+import type { CallOptions, InvalidValueOptions, KeyInput, RangeOptions, WriteResult } from '../types.js'
+import { addPrefix, reportInvalid, tryDecode } from '../view.js'
 import type { View } from '../view.js'
 
 /** The number of elements that an iteration requests at once. */
@@ -92,6 +92,21 @@ export class Collection<Value, Key, InTransaction extends boolean> {
   /** Decodes a value, or returns undefined for a null reply. */
   readonly decodeValue = (reply: RawReply): MaybePromise<Value | undefined> =>
     reply === null ? undefined : this.view.encoding.decode(asBytes(reply), this.key)
+
+  /** Decodes an element of an iteration. @returns undefined after reporting one that the view cannot decode */
+  async decodeElement(
+    stored: Bytes,
+    place: Bytes,
+    onInvalid: InvalidValueOptions['onInvalid'] = reportInvalid
+  ): Promise<{ readonly value: Value } | undefined> {
+    const decoded = await tryDecode(this.view, stored, this.key)
+    if (!(decoded instanceof GoKeyDbError)) return decoded
+    onInvalid(
+      unchangedError(decoded.code, `at ${quoteKey(place)}, ${decoded.message}`, decoded.cause),
+      textOf(place) ?? place
+    )
+    return undefined
+  }
 
   /** Reads a page of an iteration, which shrinks if its elements are too large for one reply. */
   async readPage(

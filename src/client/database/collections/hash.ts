@@ -1,7 +1,7 @@
-import { checkAmount, checkPair, checkValue } from '../arguments.js'
+import { checkAmount, checkOptions, checkPair, checkValue } from '../arguments.js'
 import type { Bytes } from '../bytes.js'
 import { asPairs } from '../commands.js'
-import type { CallOptions, KeyInput, WriteResult } from '../types.js'
+import type { CallOptions, InvalidValueOptions, KeyInput, WriteResult } from '../types.js'
 import type { Collection } from './collection.js'
 
 const checkField = (given: unknown): Bytes => checkValue('field', given)
@@ -78,11 +78,17 @@ export class Hash<Value = string, Input = Value, Key = string, InTransaction ext
     )
   }
 
-  /** The fields with their values, in any order and page by page. A field that exists throughout is not missed. */
-  async *entries(options?: CallOptions): AsyncGenerator<[field: Key, value: Value], void> {
-    const { view, key } = this.#collection
-    for await (const page of this.#collection.scan('HSCAN', options))
-      for (const [field, value] of asPairs(page)) yield [view.decodeKey(field), await view.encoding.decode(value, key)]
+  /**
+   * The fields with their values, in any order and page by page. A field that exists throughout is not missed, unless
+   * this view cannot decode its value, which goes to `onInvalid`.
+   */
+  async *entries(options?: CallOptions & InvalidValueOptions): AsyncGenerator<[field: Key, value: Value], void> {
+    const { onInvalid, ...callOptions } = checkOptions(options, ['signal', 'timeout', 'onInvalid'])
+    for await (const page of this.#collection.scan('HSCAN', callOptions))
+      for (const [field, stored] of asPairs(page)) {
+        const decoded = await this.#collection.decodeElement(stored, field, onInvalid)
+        if (decoded !== undefined) yield [this.#collection.view.decodeKey(field), decoded.value]
+      }
   }
 
   /** The same as `entries()`. */

@@ -2,7 +2,7 @@ import { checkInteger, checkOptions } from '../arguments.js'
 import type { Bytes } from '../bytes.js'
 import { asBytes } from '../commands.js'
 import type { MaybePromise } from '../maybe-promise.js'
-import type { CallOptions, RangeOptions, WriteResult } from '../types.js'
+import type { CallOptions, InvalidValueOptions, RangeOptions, WriteResult } from '../types.js'
 import { ignoreReply, PAGE_ELEMENT_COUNT, parseRange, RANGE_OPTIONS } from './collection.js'
 import type { Collection } from './collection.js'
 
@@ -94,18 +94,20 @@ export class ListView<Value = string, Input = Value, InTransaction extends boole
 
   /**
    * The elements in order. They are read by index, 256 at a time. So outside a transaction, concurrent changes at the
-   * end where the iteration began make it skip or repeat elements.
+   * end where the iteration began make it skip or repeat elements. Those that this view cannot decode go to `onInvalid`.
    */
-  async *values(options?: RangeOptions): AsyncGenerator<Value, void> {
-    const { view, key } = this.#collection
-    const { offset, limit, isReverse, callOptions } = parseRange(checkOptions(options, RANGE_OPTIONS))
+  async *values(options?: RangeOptions & InvalidValueOptions): AsyncGenerator<Value, void> {
+    const given = checkOptions(options, [...RANGE_OPTIONS, 'onInvalid'])
+    const { offset, limit, isReverse, callOptions } = parseRange(given)
     const page = { count: PAGE_ELEMENT_COUNT }
     for (let from = offset; from < offset + limit; from += page.count) {
       page.count = Math.min(page.count, offset + limit - from)
       const range = (): number[] => (isReverse ? [-from - page.count, -from - 1] : [from, from + page.count - 1])
       const elements = await this.#collection.readPage(page, () => ['LRANGE', ...range().map(String)], callOptions)
-      for (const element of isReverse ? elements.toReversed() : elements)
-        yield await view.encoding.decode(asBytes(element), key)
+      for (const [at, element] of (isReverse ? elements.toReversed() : elements).entries()) {
+        const decoded = await this.#collection.decodeElement(asBytes(element), String(from + at), given.onInvalid)
+        if (decoded !== undefined) yield decoded.value
+      }
       if (elements.length < page.count) return
     }
   }
