@@ -32,7 +32,7 @@ export class ProgressBar {
   summary(): string {
     const seconds = this.#seconds()
     return (
-      `${this.#done} seeds, ${this.#failures} failed, ${Math.round(this.#virtualUs / 1_000_000)} virtual seconds in ${seconds.toFixed(1)} s: ` +
+      `${this.#done} seed${this.#done === 1 ? '' : 's'}, ${this.#failures} failed, ${(this.#virtualUs / 1_000_000).toFixed(1)} virtual seconds in ${seconds.toFixed(1)} s: ` +
       `${(this.#virtualUs / 1_000_000 / seconds).toFixed(0)} virtual seconds per second, ${(this.#done / seconds).toFixed(1)} seeds per second`
     )
   }
