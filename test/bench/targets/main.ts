@@ -14,7 +14,7 @@ import { measureBlock, measureCrashes, measureLongLink, measureNetworkGaps } fro
 import { measureIdleNodes, measureIdleWatches } from './idle.js'
 import { measureLargeData } from './large-data.js'
 import { measureRepairCost } from './repair.js'
-import { measureScaleOut, measureScaleOutLimit } from './scale-out.js'
+import { measureScaleOut, measureScaleOutLimit, plotScaleOut } from './scale-out.js'
 import { measureMoves, measureScaling } from './scaling.js'
 import { measureSetsDuringScrub } from './scrub.js'
 import { writeSteadily } from './steady-writes.js'
@@ -29,6 +29,7 @@ async function measureOverload(): Promise<string> {
 const TARGETS: Readonly<Record<string, Target>> = {
   'scale-out': ['twelve nodes have three times the capacity of three (needs micromamba)', measureScaleOut],
   'scale-out-limit': ['the same ratios for four separate clusters of three (no target)', measureScaleOutLimit],
+  'scale-out-plot': ["draws the README's plot, from 3 to 12 nodes (no target)", plotScaleOut],
   scale: ['while nodes and partitions double and halve, p50 and p99 rise at most 5 times', measureScaling],
   moves: ['with a gigabyte, load at most doubles the time of a move, and a move at most doubles p99', measureMoves],
   crashes: ['after each of 200 crashes, all nodes are ready within 2 s', measureCrashes],

@@ -2,6 +2,7 @@
  * How capacity grows with the nodes. All nodes share this machine, so a rate says nothing. Capacity is the operations
  * per second of the busiest node's processor time: the rate that one core for each node would allow.
  */
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { bucketOf, partitionOf } from '../../../src/core/placement/index.js'
 import { SLOT_COUNT } from '../../../src/server/redis/cluster/slot-map.js'
@@ -10,6 +11,7 @@ import type { RunOptions } from '../../acceptance/matrix/options.js'
 import { eventually, freePorts, MAIN, temporaryDirectory } from '../../process/processes.js'
 import { Cluster } from '../../support/cluster.js'
 import { waitForMasters } from '../../support/gokeydb-system.js'
+import { drawPlot } from '../../support/plot.js'
 import { run } from '../../support/programs.js'
 import { keyCountOf, requestOf, VALUE_BYTES } from '../../support/requests.js'
 import { launchRedis, REDIS_FSYNC } from '../../support/servers.js'
@@ -250,6 +252,29 @@ export async function measureScaleOut({ nodes = 12, only }: RunOptions): Promise
   const table = `\n${head}\n${lines.join('\n')}`
   if (missed.length > 0) throw new Error(`below the target: ${missed.join('; ')}${table}`)
   return table
+}
+
+const PLOT_FILE = 'docs/reference/scale-out.svg'
+const PLOT_NODE_COUNTS = [4, 6, 9, 12]
+const PLOT_ROWS: readonly Row[] = [
+  ['connect: sets', 0, (target) => connectLoad(target, 'set')],
+  ['connect: gets', 0, (target) => connectLoad(target, 'get')],
+  ['HTTP at any node: sets', 0, (target) => httpLoad(target, 'set', CONNECTIONS_PER_NODE)]
+]
+
+/** Compares several sizes with three nodes, and draws the README's plot. */
+export async function plotScaleOut(): Promise<string> {
+  const columns: Comparison[][] = []
+  for (const nodes of PLOT_NODE_COUNTS) columns.push(await compare(PLOT_ROWS, startGoKeyDb, nodes, WARM_UP_SECONDS))
+  const xTicks = [REPLICA_COUNT, ...PLOT_NODE_COUNTS]
+  const series = PLOT_ROWS.map(([label], row) => ({
+    label,
+    points: xTicks.map((nodes, at) => [nodes, columns[at - 1]?.[row]!.ratio ?? 1] as const)
+  }))
+  const title = 'Capacity, relative to three nodes'
+  writeFileSync(PLOT_FILE, drawPlot(title, [{ title, xTitle: 'nodes', xTicks, series }]))
+  const lines = series.map(({ label, points }) => `${label}: ${points.map(([, ratio]) => ratio.toFixed(2)).join(', ')}`)
+  return `\n${PLOT_FILE} has the ratios for ${xTicks.join(', ')} nodes\n${lines.join('\n')}`
 }
 
 /**

@@ -1,17 +1,36 @@
 import assert from 'node:assert/strict'
 import { readdirSync, writeFileSync } from 'node:fs'
 import { json, sendHttp } from '../../../../process/processes.js'
+import { drawPlot } from '../../../../support/plot.js'
 import { directoryMib, residentMib } from '../../../../support/usage.js'
 import type { MatrixRun, Workload } from '../../run.js'
 import { risingFigures, SAMPLES_MIN } from './figures.js'
 import type { Figures } from './figures.js'
-import { drawPlot } from './plot.js'
-import type { Sample } from './plot.js'
 import { PROBE_MARK } from './probe.js'
 import type { RetainedMemory } from './probe.js'
 
 /** The environment that `resources` needs in the nodes. It preloads `probe.ts`. */
 export const PROBED = { NODE_OPTIONS: `--import ${new URL('probe.js', import.meta.url).href}` }
+
+/** The figures of one node, some minutes into the run. */
+type Sample = Figures & { readonly minute: number }
+
+const PANELS = [
+  ['residentMib', 'Resident memory (MiB)'],
+  ['heapMib', 'Heap and buffers after garbage collection (MiB)'],
+  ['descriptors', 'File descriptors'],
+  ['diskMib', 'Data directory (MiB)']
+] as const
+
+const plotSamples = (samples: readonly Sample[]): string =>
+  drawPlot(
+    'Resource use of one node during the soak test',
+    PANELS.map(([name, title]) => ({
+      title,
+      xTitle: 'minutes',
+      series: [{ points: samples.map((sample) => [sample.minute, sample[name]] as const) }]
+    }))
+  )
 
 async function measure(run: MatrixRun): Promise<Figures> {
   const { process, pid, url, directory } = run.bed.nodes[0]!
@@ -58,7 +77,7 @@ export const resources =
       samples.push({ ...figures, minute: (performance.now() - startMs) / 60_000 })
       const texts = Object.entries(figures).map(([name, value]) => `${name} ${Math.round(10 * (value as number)) / 10}`)
       run.say(`  node1 holds ${texts.join(', ')}`)
-      if (hasPlot) writeFileSync(run.options.plot, drawPlot(samples))
+      if (hasPlot) writeFileSync(run.options.plot, plotSamples(samples))
     }
     return {
       beforeFault: () => (faultCount++ > 0 ? sample() : undefined),
