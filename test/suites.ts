@@ -44,7 +44,7 @@ const NODE24_TESTS = 'sim/kernel process/cluster-life level/level-disk transport
 
 /** The rows of the fault matrix. They are defined in `acceptance/matrix/rows.ts`, which is slow to load. */
 const MATRIX_ROWS = {
-  soak: 'sets, scripts, queues, watches and pub/sub while nodes are frozen, killed and replaced',
+  soak: 'sets, large values, scripts, queues, schedules, watches and pub/sub while nodes are frozen, killed and replaced',
   restarts: 'one of two nodes restarts again and again, and the other does not grow',
   store: 'a contended counter, a watch and a lock while nodes are killed',
   scans: 'scans are complete while the partitions are split',

@@ -29,7 +29,7 @@ import { counters } from './workloads/counters.js'
 import { idleWatches } from './workloads/idle-watches.js'
 import { SLOW_JOB_MS } from './workloads/job-worker.js'
 import { mixedKeys } from './workloads/mixed-keys.js'
-import { jobs, messages, scripts, shortLivedClients, watches } from './workloads/paced.js'
+import { jobs, largeValues, messages, schedules, scripts, shortLivedClients, watches } from './workloads/paced.js'
 import { registers } from './workloads/registers.js'
 import { PROBED, resources } from './workloads/resources/index.js'
 import { routedClients } from './workloads/routed.js'
@@ -95,6 +95,8 @@ export const ROWS: Readonly<Record<MatrixRowName, Row>> = {
       registers({ keys: 1000, valueBytes: 16 * 1024, perSecond: 50 }),
       scripts('a', 'b'),
       jobs(),
+      schedules,
+      largeValues,
       watches,
       messages,
       shortLivedClients,

@@ -1,7 +1,11 @@
-/** Workloads with one client that pauses between its steps: scripts, queues, watches and pub/sub. */
+/** Workloads with one client that pauses between its steps: scripts, queues, large values, watches and pub/sub. */
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { isTemporary } from '../../../../src/client/database/index.js'
 import { connect } from '../../../../src/index.js'
 import type { Database } from '../../../../src/index.js'
+import { VALUE_BYTES_MAX } from '../../../../src/ports/index.js'
+import { take } from '../../../client/database/check.js'
 import { RespClient } from '../../../server/redis/resp-client.js'
 import { pause } from '../../../waiting.js'
 import type { Clients, MatrixRun, Workload } from '../run.js'
@@ -91,6 +95,67 @@ export const jobs =
       }
     }
   }
+
+const OCCURRENCE_MS = 1000
+
+/** Each occurrence of a schedule takes effect exactly once, and in order. Two clients declare it and run its jobs. */
+export const schedules: Workload = async (run) => {
+  const pair = await connectPair(run)
+  for (const db of pair)
+    db.queue('ticks').work(({ scheduledAt }, tx) => tx.with(db.listView('ticked')).push(String(scheduledAt)), {
+      onError() {}
+    })
+  const [db] = pair
+  const startedAt = Date.now()
+  const step = (sequence: number): Promise<unknown> =>
+    pair[sequence % 2]!.queue('ticks').schedule('tick', { every: OCCURRENCE_MS })
+  await step(0)
+  async function check(): Promise<string> {
+    const endedAt = Date.now()
+    await run.bed.waitUntil('the schedule catches up', async () => Number(await db.listView('ticked').at(-1)) > endedAt)
+    const times = (await take(db.listView('ticked').values())).map(Number)
+    await Promise.all(pair.map((each) => each.close()))
+    assert.ok(times[0]! < startedAt + TIMEOUT_MS, 'the occurrences begin with the run')
+    assert.deepEqual(
+      times,
+      times.map((_, at) => times[0]! + at * OCCURRENCE_MS)
+    )
+    return `${times.length} occurrences committed once`
+  }
+  return pace(run, 'declarations of a schedule', { step, check }, OCCURRENCE_MS)
+}
+
+const LARGE_VALUE_PAUSE_MS = 10_000
+
+/** Values of the largest size are read back through another node, and survive until they are overwritten. */
+export const largeValues: Workload = async (run) => {
+  const pair = await connectPair(run)
+  const [writer, reader] = [pair[0].bytes(), pair[1].bytes()]
+  const written = new Map<string, Buffer>()
+  async function verify(key: string): Promise<void> {
+    const [found, expected] = [await reader.get(key), written.get(key)]
+    assert.ok(expected === undefined || (found !== undefined && expected.equals(found)), `${key} has its last value`)
+  }
+  return pace(
+    run,
+    'large values',
+    {
+      async step(sequence) {
+        const [key, value] = [`large:${sequence % 4}`, randomBytes(VALUE_BYTES_MAX)]
+        await verify(key)
+        await writer.set(key, value)
+        written.set(key, value)
+        await verify(key)
+      },
+      async check(count) {
+        for (const key of written.keys()) await verify(key)
+        await Promise.all(pair.map((db) => db.close()))
+        return `${count} values of 8 MiB`
+      }
+    },
+    LARGE_VALUE_PAUSE_MS
+  )
+}
 
 /** One watch of all partitions. */
 export const watches: Workload = async (run) => {
