@@ -1,4 +1,4 @@
-/** `npm run bench`: prints Markdown to stdout, and its progress to stderr. See docs/benchmarks.md. */
+/** `npm run bench`: prints Markdown to stdout, and its progress to stderr. See docs/internals/benchmarking.md. */
 import { availableParallelism, cpus } from 'node:os'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { Terminal } from '../../src/cli/output/terminal.js'

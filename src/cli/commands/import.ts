@@ -23,7 +23,7 @@ export const importCommand = defineCommand({
 
 An address may have USER:PASSWORD@ before its host. Other users of this machine can see a command
 line, so better put the password into ${PASSWORD_VARIABLE}.
-See docs/how-to/migrate-from-redis.md and docs/how-to/migrate-from-etcd.md.
+See docs/how-to/migrate.md.
 
 Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway: retry it,
 6 done, except for what cannot be taken and is named on stderr.`,

@@ -1,5 +1,5 @@
 /**
- * The layout of a backup file (`docs/how-to/backup.md`, "File format"). A change needs a new `FORMAT_VERSION`, and old
+ * The layout of a backup file (`docs/internals/client-formats.md`, "Backup files"). A change needs a new `FORMAT_VERSION`, and old
  * files must stay readable.
  */
 import { createHash } from 'node:crypto'

@@ -65,7 +65,7 @@ export const blocksRoutes: Route[] = [
       )
     },
     body: {
-      description: 'Blocks, as docs/reference/http.md describes them.',
+      description: 'Blocks, as docs/internals/client-formats.md describes them.',
       content: { [BINARY]: s.binary(undefined, '') }
     },
     responses: {
