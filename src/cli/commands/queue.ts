@@ -7,6 +7,7 @@ import { jsonLine, oneLine } from '../output/escapes.js'
 import { Table } from '../output/table.js'
 import type { Cell } from '../output/table.js'
 import { timeText } from '../output/text.js'
+import { looksLikeNode, URL_ADVICE } from '../requests/addresses.js'
 
 const VIEWS = [...JOB_STATES, 'schedules'] as const
 const TIME_TITLES = { waiting: 'DUE', delayed: 'DUE', active: 'LEASE ENDS', failed: 'FAILED' } as const
@@ -32,6 +33,8 @@ jobs that are waiting, delayed, active or failed, or with "schedules" the queue'
   },
   run({ name, view, prefix }, given) {
     const session = prefix === undefined ? given : { ...given, db: given.db.prefix(prefix) }
+    if (name !== undefined && looksLikeNode(name))
+      given.streams.printMessage(`${name} is taken for a queue; ${URL_ADVICE}`)
     if (name === undefined || view === undefined) return printCounts(session, name)
     const queue = session.db.queue(name)
     return view === 'schedules' ? printSchedules(session, queue) : printJobs(session, queue, view)

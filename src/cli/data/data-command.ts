@@ -1,7 +1,14 @@
 import { messageOf } from '../../base/index.js'
 import { createDatabase, GoKeyDbError, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX } from '../../client/database/index.js'
 import { HttpBackend } from '../../client/http/index.js'
-import { ADDRESS_ADVICE, ANY_NODE_FLAGS, localUrls, looksLikeAddress, readUrls } from '../requests/addresses.js'
+import {
+  ADDRESS_ADVICE,
+  ANY_NODE_FLAGS,
+  localUrls,
+  looksLikeNode,
+  URL_ADVICE,
+  readUrls
+} from '../requests/addresses.js'
 import { EXIT, EXIT_TEXT } from './exit-codes.js'
 import { reportFailure } from './session.js'
 import type { Session } from './session.js'
@@ -67,10 +74,9 @@ export function defineDataCommand<Action, FlagName extends string>(
       ...TIMEOUT_FLAGS
     },
     parse(args) {
-      for (const word of args.words.slice(command.wordCountMax)) {
-        const advice = looksLikeAddress(word) || /^\d{4,5}$/.test(word) ? '; name the node to contact with --url' : ''
+      const advice = args.words.some(looksLikeNode) ? `; ${URL_ADVICE}` : ''
+      for (const word of args.words.slice(command.wordCountMax))
         args.reject(word, `is one argument too many${advice}; ${args.usage}`)
-      }
       const action = command.parse(args)
       const timeoutMs = args.ms('timeout', TIMEOUT_MS_MIN, TIMEOUT_MS_MAX)
       return { urls: readUrls(args), database: readDatabase(args), timeoutMs, json: args.has('json'), action }

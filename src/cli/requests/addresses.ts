@@ -45,6 +45,9 @@ export const ADDRESS_ADVICE = `; give the HTTP address of a running node with --
 
 /** Matches a URL or HOST:PORT. The port needs four digits, so that a time of day in a file name does not match. */
 export const looksLikeAddress = (word: string): boolean => /^https?:\/\/|^([\w.-]+|\[[\da-f:]+]):\d{4,5}$/i.test(word)
+/** Like `looksLikeAddress`, also for a port alone. */
+export const looksLikeNode = (word: string): boolean => looksLikeAddress(word) || /^\d{4,5}$/.test(word)
+export const URL_ADVICE = 'name the node to contact with --url'
 
 /**
  * Turns `HOST:PORT`, `PORT` or a URL into `http://HOST:PORT`; `https://` is kept. Returns undefined if the address is

@@ -61,6 +61,7 @@ suite('the data commands with a real node', ({ test, before, after }) => {
       { name: 'mail', waiting: 1, delayed: 0, active: 0, failed: 0 }
     ])
     expect.is(await codeOf('queue mail done'), 2)
+    for (const line of ['queue 8080', 'get 8080 key']) expect.match((await run(line)).err, /with --url/)
   })
 
   test('tell a missing key from a failed condition and from an impossible operation', async () => {
