@@ -46,6 +46,7 @@ async function followTour(site: VirtualLan): Promise<string> {
     if (line.includes('/set')) expect.match(output, /"revision":/)
     if (line.includes('/get')) expect.ok(value !== undefined && output.includes(value), `${line} prints ${output}`)
     if (line.includes(' members ')) expect.match(output, /^seventh /m)
+    if (line.includes(' partitions ')) expect.match(output, /^0 +node[23] /m)
     if (line.includes(' sim ')) expect.match(output, '1 seed, 0 failed')
     if (line.endsWith('&')) await isReady(laptop, /--port (\d+)/.exec(line)?.[1] ?? '8080')
   }
