@@ -24,7 +24,8 @@ cp /lib/systemd/system/systemd-journald.{service,socket} units
 for target in sysinit basic sockets shutdown network-online multi-user; do printf '[Unit]\\nDefaultDependencies=no\\n' > units/$target.target; done
 printf 'Wants=systemd-journald.service\\n' >> units/multi-user.target
 mount -t overlay none -o lowerdir=/etc,upperdir=etc,workdir=work /etc
-for name in null zero random urandom; do touch dev/$name; mount --bind /dev/$name dev/$name; done
+for name in null zero full random urandom tty; do touch dev/$name; mount --bind /dev/$name dev/$name; done
+mkdir dev/pts dev/shm; mount -t devpts -o newinstance none dev/pts; ln -s pts/ptmx dev/ptmx # for PrivateDevices=
 mount --rbind dev /dev; ln -s /proc/self/fd /dev/fd
 for directory in /run /var/lib /var/log /etc/systemd; do mount -t tmpfs -o mode=755 none $directory; done
 mkdir /etc/systemd/system; printf '[Journal]\\nReadKMsg=no\\nAudit=\\n' > /etc/systemd/journald.conf
