@@ -266,6 +266,10 @@ export class VirtualDisk implements Disk {
     )
   }
 
+  get isStalled(): boolean {
+    return this.#isStalled
+  }
+
   /** While `on`, nothing is flushed. Callbacks of earlier flushes are still called. */
   stall(on: boolean): void {
     this.#isStalled = on

@@ -120,10 +120,10 @@ export class AdminCommandRunner {
           ({ driver }) =>
             driver?.map()?.partitions.length === partitions || driver?.map()?.plan?.partitions.to === partitions
         )
-      if (!hasBegun && leftUs > 0)
-        this.#world.events.after(CHECK_EVERY_US, () => {
-          check(leftUs - CHECK_EVERY_US)
-        })
+      if (hasBegun || leftUs <= 0) return
+      // A node reports a map only once its disk has it, so the time of a stall or a pause does not count.
+      const isDelayed = through.disk.isStalled || through.pausedUntilUs > this.#world.events.nowUs
+      this.#world.pollAfter(CHECK_EVERY_US, () => check(isDelayed ? leftUs : leftUs - CHECK_EVERY_US))
     }
     // Start polling without waiting for the response, or the plan could be missed: if the receiving node is paused, it
     // may get the response only after this plan has ended and another has begun.
