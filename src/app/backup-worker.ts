@@ -4,6 +4,7 @@ import { backUp, BackupFileManager } from '../client/backup/index.js'
 import type { Cluster, ProgressObserver } from '../client/backup/index.js'
 import { abortable, abortError, GoKeyDbError, messageOf } from '../client/database/index.js'
 import type { BackupJob, BackupNotice, BackupReply } from '../embedded/index.js'
+import { polyfillFileSync } from '../runtime/index.js'
 
 /** How often the progress is reported, in ms. */
 const PROGRESS_MS = 100
@@ -41,6 +42,7 @@ const observer: ProgressObserver = {
   note: () => {}
 }
 
+await polyfillFileSync()
 const files = new BackupFileManager()
 try {
   const { keyCount, sizeBytes } = await backUp(
