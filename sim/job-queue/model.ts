@@ -235,8 +235,7 @@ export class JobQueueModel {
   }
 
   #release(token: string, delayMs: number, uids: Words): Reply {
-    const isFound = ({ uid, state, isBlocked }: Job): boolean =>
-      uids.length > 0 ? uids.includes(uid) : state !== 'failed' && !isBlocked
+    const isFound = ({ uid }: Job): boolean => uids.length === 0 || uids.includes(uid)
     const jobs = this.jobs.filter(
       (job) => isFound(job) && (job.expiredTokens.includes(token) || this.#findRun(job.uid, token) !== undefined)
     )

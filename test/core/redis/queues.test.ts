@@ -130,6 +130,33 @@ suite('the queue commands', ({ test }) => {
     }
   })
 
+  test('release by its token alone a job whose lease has expired, wherever it is', () => {
+    for (const attempts of [1, 2]) {
+      const store = new QueueStore()
+      store.send(`ADD 0 ${attempts} 9000 a 1`)
+      store.claim('t')
+      store.timeMs += 100
+      store.claim('u')
+      store.send('FAIL a u thrown')
+      store.timeMs += 5000
+      store.claim('v')
+      store.expectReplies({ COUNTS: [0, 0, 0, 1], 'RELEASE t 0': 1 })
+      expect.equal(store.complete(), ['a'])
+    }
+  })
+
+  test('forget the expired tokens of a job that is released, retried or completed', () => {
+    for (const ending of ['RELEASE t 0', 'RETRY a', 'REMOVE a']) {
+      const store = new QueueStore()
+      store.send('ADD 0 1 0 a 1 b 2')
+      for (const token of ['t', 'u', 'v']) {
+        store.claim(token, Number(token === 't'))
+        store.timeMs += 5000
+      }
+      expect.equal([store.send(ending), store.runCommand(['EXISTS', 'q:order'])], [1, ':0\r\n'])
+    }
+  })
+
   test('add a job behind one with its id that has started, although that was released or retried', () => {
     for (const ending of [['RELEASE t 0 a'], ['FAIL a t error', 'RETRY a']]) {
       const store = new QueueStore()

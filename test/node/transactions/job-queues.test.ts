@@ -31,8 +31,11 @@ async function call(world: World, ...lines: string[]): Promise<Reply> {
   return replies[0]!
 }
 
+/** As long as the library's uids. */
+const uidOf = (index: number): string => String(index).padStart(27, '0')
+
 const addJobs = (world: World, count: number): Promise<Reply> =>
-  call(world, `queue.add ${QUEUE} 0 99 10 ${Array.from({ length: count }, (_, id) => `${id} {}`).join(' ')}`)
+  call(world, `queue.add ${QUEUE} 0 99 10 ${Array.from({ length: count }, (_, id) => `${uidOf(id)} {}`).join(' ')}`)
 
 suite('a job queue in a cluster', ({ test }) => {
   for (const partitions of [1, 4]) {
@@ -43,13 +46,18 @@ suite('a job queue in a cluster', ({ test }) => {
       await world.run(500)
       expect.is(await addJobs(world, 257), 'disk_full')
       const token = 't'.repeat(64)
-      await call(world, `queue.claim ${QUEUE} expired 0 256`)
-      const [, jobs] = (await call(world, `queue.claim ${QUEUE} ${token} 9000 256`)) as Claimed
-      expect.equal(await call(world, `queue.renew ${QUEUE} 9999 0 ${token}`), [1])
-      expect.is(await call(world, `queue.fail ${QUEUE} 0 ${token} thrown`), 1)
+      await call(world, `queue.claim ${QUEUE} ${'e'.repeat(64)} 0 256`)
+      const jobs: Claimed[1] = []
+      while (jobs.length < 256) {
+        const reply = await call(world, `queue.claim ${QUEUE} ${token} 9000 256`)
+        expect.ok(Array.isArray(reply), JSON.stringify(reply))
+        jobs.push(...(reply as Claimed)[1])
+      }
+      expect.equal(await call(world, `queue.renew ${QUEUE} 9999 ${uidOf(0)} ${token}`), [1])
+      expect.is(await call(world, `queue.fail ${QUEUE} ${uidOf(0)} ${token} thrown`), 1)
       const [first, ...others] = jobs.slice(1).map(([id]) => `queue.ack ${QUEUE} ${id} ${token}`)
       expect.is(await call(world, first!, `hincrby ${DONE} 1 1`), 1)
-      expect.is(await call(world, ...others, `queue.remove ${QUEUE} 0`, `exists ${QUEUE}jobs`), 0)
+      expect.is(await call(world, ...others, `queue.remove ${QUEUE} ${uidOf(0)}`, `exists ${QUEUE}jobs`), 0)
     })
   }
 })

@@ -5,15 +5,17 @@ import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, NOT_AN_INTEGER, wrongArity } from '../errors.js'
 import { OK } from '../reply.js'
 import type { Reply } from '../reply.js'
+import { listOf } from '../types/job-queue.js'
 import type { JobQueue } from '../types/job-queue.js'
 import { STATE_TEXT_BYTES_MAX } from '../types/job-state.js'
 import type { JobState } from '../types/job-state.js'
-import type { SortedSet } from '../types/sorted-set.js'
 import { atLeast, buildList } from './arguments.js'
 import type { Args, Context } from './command.js'
 
 /** The most jobs in a reply. Their tokens must fit into the 64 KiB by which a step may grow a full disk. */
 export const PAGE_JOB_COUNT_MAX = 256
+/** The most leases that one claim expires, for the same reason. */
+const EXPIRY_COUNT_MAX = 64
 /** A reply has at most this many bytes of jobs, or one job. */
 export const PAGE_BYTES = 256 * 1024
 const TOKEN_BYTES_MAX = 64
@@ -50,6 +52,7 @@ function expire(queue: JobQueue, uid: ByteString, leaseMs: number, { host }: Con
   if (old.token === undefined) return hasNoAttempt(old) ? queue.moveToFailed(uid, old) : requeue(queue, uid, old)
   const expiredTokens = [...(old.expiredTokens ?? []), old.token].slice(-EXPIRED_TOKEN_COUNT_MAX)
   const state = { ...old, token: undefined, expiredTokens, failures: (old.failures ?? 0) + 1, error: EXPIRED }
+  queue.indexExpiredTokens(uid, old, expiredTokens)
   if (hasNoAttempt(state)) queue.put(queue.active, queue.timeMs + RELEASE_WAIT_MS, [[uid, state]])
   else if (expiredTokens.length === 1) requeue(queue, uid, state)
   // The random delay separates a job that crashes its worker from the jobs that were claimed with it.
@@ -60,7 +63,7 @@ export function claim(queue: JobQueue, [token = '', lease, count]: Args, context
   const { waiting, active, timeMs } = queue
   const [leaseMs, countMax] = [parseMs(lease), Math.min(PAGE_JOB_COUNT_MAX, atLeast(0, count, NOT_AN_INTEGER))]
   if (token.length > TOKEN_BYTES_MAX) throw new CommandError(`LIMIT a token may have at most ${TOKEN_BYTES_MAX} bytes`)
-  for (let left = Math.min(PAGE_JOB_COUNT_MAX, active.rankOfScore(timeMs, true)); left > 0; left--)
+  for (let left = Math.min(EXPIRY_COUNT_MAX, active.rankOfScore(timeMs, true)); left > 0; left--)
     expire(queue, active.memberAt(0), leaseMs, context)
   const claimed: Array<[ByteString, JobState]> = []
   const orphans: ByteString[] = []
@@ -127,11 +130,13 @@ function releaseOne(queue: JobQueue, uid: ByteString, token: ByteString, delayMs
   if (run?.isRemoved) queue.delete(uid, queue.active, run)
   else if (run !== undefined) requeue(queue, uid, run, delayMs)
   if (run !== undefined) return true
-  const { expiredTokens = [], failures = 1, ...old } = queue.readState(uid)
+  const old = queue.readState(uid)
+  const { expiredTokens = [], failures = 1 } = old
   if (!expiredTokens.includes(token)) return false
   const others = expiredTokens.filter((each) => each !== token)
   const error = failures > 1 ? old.error : undefined
   const state = { ...old, error, failures: Math.max(0, failures - 1), expiredTokens: others }
+  queue.indexExpiredTokens(uid, old, others)
   const set = queue.setOf(uid)
   if (set === queue.failed) queue.requeueFailed(uid, state)
   else if (set === queue.active && state.token === undefined) requeue(queue, uid, state, delayMs)
@@ -139,15 +144,13 @@ function releaseOne(queue: JobQueue, uid: ByteString, token: ByteString, delayMs
   return true
 }
 
-const firstMembers = (set: SortedSet, countMax: number): ByteString[] =>
-  buildList(Math.min(set.size, countMax), (rank) => set.memberAt(rank))
-
-/** Without uids, it searches where the jobs of a claim whose reply was lost can be. */
+/** Without uids, it releases all jobs of the token, for a claim whose reply was lost. */
 export function release(queue: JobQueue, [token = '', delay, ...given]: Args): Reply {
+  const { active, lists } = queue
   const delayMs = parseMs(delay) || undefined
   const uids =
     given.length > 0
       ? given
-      : [...firstMembers(queue.active, Infinity), ...firstMembers(queue.waiting, PAGE_JOB_COUNT_MAX)]
+      : [...buildList(active.size, (rank) => active.memberAt(rank)), ...lists.items(listOf('expired', token))]
   return uids.filter((uid) => releaseOne(queue, uid, token, delayMs)).length
 }

@@ -82,7 +82,9 @@ function addWith(queue: JobQueue, [groupText, idText, mode, carrierText, ...rest
 function retry(queue: JobQueue, [id = '']: Args): Reply {
   const uid = queue.lists.last(listOf('failed', id)) ?? id
   if (queue.setOf(uid) !== queue.failed) return 0
-  queue.requeueFailed(uid, { ...queue.readState(uid), failures: undefined, expiredTokens: undefined, error: undefined })
+  const old = queue.readState(uid)
+  queue.indexExpiredTokens(uid, old, [])
+  queue.requeueFailed(uid, { ...old, failures: undefined, expiredTokens: undefined, error: undefined })
   return 1
 }
 

@@ -15,8 +15,12 @@ const OCCURRENCE_WORK = 400
 
 export const queueKeysOf = (prefix: ByteString): ByteString[] => KEY_NAMES.map((name) => prefix + name)
 
-/** The name of the FIFO list of the unfinished jobs with this id, group or schedule, or the failed ones with this id. */
-export const listOf = (kind: 'id' | 'group' | 'schedule' | 'failed', name: ByteString): ByteString => kind[0]! + name
+/**
+ * The name of a FIFO list: of the unfinished jobs with this id, group or schedule, the failed ones with this id, or the
+ * ones with this expired token.
+ */
+export const listOf = (kind: 'id' | 'group' | 'schedule' | 'failed' | 'expired', name: ByteString): ByteString =>
+  kind[0]! + name
 
 const listsOf = (state: JobState): ByteString[] =>
   (['id', 'group', 'schedule'] as const).flatMap((kind) => (state[kind] === undefined ? [] : listOf(kind, state[kind])))
@@ -88,6 +92,12 @@ export class JobQueue {
     this.#states.set(uid, JSON.stringify(state))
   }
 
+  /** Lists a job under the expired tokens of its new state, instead of those of its `old` one. */
+  indexExpiredTokens(uid: ByteString, old: JobState, tokens: readonly ByteString[]): void {
+    for (const token of old.expiredTokens ?? []) this.lists.delete(listOf('expired', token), 0, uid)
+    for (const token of tokens) this.lists.insert(listOf('expired', token), 0, uid)
+  }
+
   /** Puts jobs into one of the sorted sets, and stores their states. */
   put(set: SortedSet, score: number, jobs: ReadonlyArray<readonly [uid: ByteString, state: JobState]>): void {
     if (jobs.length === 0) return
@@ -119,6 +129,7 @@ export class JobQueue {
   /** Deletes a job that is in `set`. @param isFollowed whether its schedule gets the next occurrence */
   delete(uid: ByteString, set: SortedSet, state: JobState, isFollowed = true): void {
     this.#leave(uid, set, state)
+    this.indexExpiredTokens(uid, state, [])
     this.jobs.delete(uid)
     this.#states.delete(uid)
     this.#hasDeleted = true
