@@ -33,6 +33,7 @@ const WRITES = [
   `QUEUE.CLAIM ${QUEUE} worker 86400000 2`,
   `QUEUE.FAIL ${QUEUE} failed worker bounced`,
   `QUEUE.ADD ${QUEUE} 0 5 1000 waiting {"n":3}`,
+  ...['dead 0 1', 'other 0 0'].map((args) => `QUEUE.CLAIM ${QUEUE} ${args}`), // expires a lease
   `QUEUE.ADD ${QUEUE} 86400000 5 1000 delayed {"n":4}`,
   `QUEUE.ADDWITH ${QUEUE} group id KEEP {} 86400000 5 1000 grouped {"n":5}`,
   `QUEUE.SCHEDULE ${QUEUE} yearly @yearly UTC SKIP 5 1000 {"n":6}`,
