@@ -364,6 +364,8 @@ export interface FollowerView {
    * follower is up to date, has no copy, or has not replied.
    */
   readonly hasOldState: boolean
+  /** Whether the log cannot bring the follower up to date. Its snapshot may not have begun. */
+  readonly needsSnapshot: boolean
   /** Whether the follower is being sent the partition's state. */
   readonly isReceivingSnapshot: boolean
   /** Whether the follower's log or votes are damaged, as last reported. */
@@ -373,7 +375,19 @@ export interface FollowerView {
 }
 
 export const followerView = (
-  { member, matchIndex, mode, hasReplied, repliedMs, wantsSnapshot, hasLog, hasLostLog, isUnfit, snapshots }: Progress,
+  {
+    member,
+    matchIndex,
+    mode,
+    hasReplied,
+    repliedMs,
+    wantsSnapshot,
+    hasLog,
+    hasLostLog,
+    isUnfit,
+    needsSnapshot,
+    snapshots
+  }: Progress,
   isLearner: boolean,
   isCaughtUp: boolean
 ): FollowerView => ({
@@ -386,6 +400,7 @@ export const followerView = (
   isCaughtUp,
   hasState: !wantsSnapshot,
   hasOldState: hasLog && !wantsSnapshot && !isCaughtUp,
+  needsSnapshot,
   isReceivingSnapshot: snapshots.isInProgress,
   hasLostLog,
   isUnfit

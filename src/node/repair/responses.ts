@@ -111,7 +111,7 @@ export function classifyResponse(
     // Query the member again later if the log position in its response cannot be verified, because the local log is
     // compacted past it. Exception (`isStuck`): the member lacks the record and waits for this master's snapshot, which
     // in turn waits for this repair.
-    const isStuck = !hasRecord && follower?.isReceivingSnapshot === true
+    const isStuck = !hasRecord && (follower?.needsSnapshot === true || follower?.isReceivingSnapshot === true)
     if (position.index >= sinceIndex && group.termAt(position.index) === undefined && !isStuck) return 'later'
   } else if (position !== undefined && isAbsent && !wasLost) return 'unclear'
   if (!hasRecord) return 'none'

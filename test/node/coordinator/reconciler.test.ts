@@ -158,6 +158,7 @@ suite('a master whose slave has no usable replica', ({ test }) => {
             hasState: true,
             mode: 'snapshot',
             hasOldState: false,
+            needsSnapshot: false,
             isReceivingSnapshot: false,
             silentSinceMs: Infinity
           }
