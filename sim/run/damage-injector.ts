@@ -267,11 +267,10 @@ export class DamageInjector {
     if (victims === undefined) return false
     for (const victim of victims) {
       this.#corrupted.set(keyOf(victim.key), isForged)
-      if (!keyOf(victim.key).startsWith(COLD_PREFIX)) {
-        this.#mayNeedResync.add(name)
-        if (hasOneVoter(this.#context.scenario))
-          this.#replayed.set(keyOf(victim.key), new Map(this.#replayed.get(keyOf(victim.key))).set(name, victim.value))
-      }
+      // A key that is written more than once may be needed by an old entry. That includes a cold key whose set was retried.
+      if (!this.#cold.has(keyOf(victim.key))) this.#mayNeedResync.add(name)
+      if (!keyOf(victim.key).startsWith(COLD_PREFIX) && hasOneVoter(this.#context.scenario))
+        this.#replayed.set(keyOf(victim.key), new Map(this.#replayed.get(keyOf(victim.key))).set(name, victim.value))
       if (keepersOf(victim).length === 1) this.totals.add('damage: values with one good copy left')
     }
     if (isForged) this.#outvoted.add(name)
