@@ -79,7 +79,7 @@ async function run(
     createHost({ stdin: new PassThrough(), stdout: output, stderr: output }, { GOKEYDB_URL: url })
   )
   server.close()
-  return `${code} ${String(output.read())}`
+  return `${code} ${String(output.read(output.readableLength))}`
 }
 
 async function backupOfKey(): Promise<string> {
