@@ -65,7 +65,7 @@ suite('the thread for long programs', ({ test }) => {
 
   for (const [what, bytesMax] of [
     ['its own', 40 * MIB],
-    ["V8's", MIB]
+    ["V8's", 2 * MIB] // with less, a thread of Node.js 22 cannot start
   ] as const)
     test(`undoes only the step that exceeds ${what} limit on memory`, async () => {
       const text = "local value = ('x'):rep(1e5) for i = 1, 1e5 do redis.call('set', i, value) end"
