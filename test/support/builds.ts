@@ -4,6 +4,11 @@ import { temporaryDirectory } from '../process/processes.js'
 import { UsageError } from './options.js'
 import { run } from './programs.js'
 
+/** The commit that last recorded the format fixtures: the latest release, or an incompatible change before it. */
+export async function findFormatsCommit(): Promise<string> {
+  return (await run('git', ['log', '-1', '--format=%h', '--', 'test/formats/fixtures'])).out.trim()
+}
+
 /**
  * Finds another build of GoKeyDB.
  * @param name its executable, or a commit, which is built with its own dependencies in a temporary directory

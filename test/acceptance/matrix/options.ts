@@ -4,9 +4,6 @@ import { insideNamespace, ip } from '../../process/namespaces.js'
 import { option, parseOptions } from '../../support/options.js'
 import { exitWithoutNamespaces } from '../checks.js'
 
-/** The last change of formats. After a release, make this its tag. */
-const FROM_DEFAULT = '5c247748e'
-
 export const OPTIONS_USAGE = `  --minutes N    repeats the list of faults for so long; with 0, it runs once
   --faults N     injects exactly so many faults
   --only TEXT    only the faults, or the loads of scale-out, with this text in their names
@@ -16,7 +13,7 @@ export const OPTIONS_USAGE = `  --minutes N    repeats the list of faults for so
   --seed N       repeats the random choices of damage
   --logs DIR     keeps the end of each node's log
   --plot FILE    where soak plots memory, descriptors and disk space (soak.svg)
-  --from COMMIT  the commit, or the executable, from which upgrade starts (${FROM_DEFAULT})`
+  --from COMMIT  the commit, or the executable, from which upgrade starts (the last that recorded the formats)`
 
 export interface RunOptions {
   readonly words: readonly string[]
@@ -29,7 +26,7 @@ export interface RunOptions {
   readonly seed: number
   readonly logs: string | undefined
   readonly plot: string
-  readonly from: string
+  readonly from: string | undefined
 }
 
 /** @throws {UsageError} */
@@ -37,7 +34,6 @@ export function parseRunOptions(args = process.argv.slice(2)): RunOptions {
   const {
     only = '',
     plot = 'soak.svg',
-    from = FROM_DEFAULT,
     ...others
   } = parseOptions(
     {
@@ -54,7 +50,7 @@ export function parseRunOptions(args = process.argv.slice(2)): RunOptions {
     },
     { allowWords: true, args }
   )
-  return { only, plot, from, ...others }
+  return { only, plot, ...others }
 }
 
 /** Restarts this program in a new network namespace, which a `NetworkLab` needs. Skips the run if that is impossible. */

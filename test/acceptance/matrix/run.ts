@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Prng } from '../../../src/base/index.js'
 import { eventually } from '../../process/processes.js'
-import { prepareBuild } from '../../support/builds.js'
+import { findFormatsCommit, prepareBuild } from '../../support/builds.js'
 import { startClosedLoop } from '../../support/closed-loop.js'
 import { pause } from '../../waiting.js'
 import type { RunOptions } from './options.js'
@@ -73,7 +73,9 @@ export class MatrixRun {
     options: RunOptions,
     use: (run: MatrixRun) => Promise<Result>
   ): Promise<Result> {
-    const main = topology.hasOldBuild ? (await prepareBuild(options.from)).main : undefined
+    const main = topology.hasOldBuild
+      ? (await prepareBuild(options.from ?? (await findFormatsCommit()))).main
+      : undefined
     let fail!: MatrixRun['fail']
     const failure = new Promise<never>((_, reject) => (fail = reject))
     const run = new MatrixRun(topology, options, fail, main)
