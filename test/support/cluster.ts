@@ -125,9 +125,10 @@ export class Cluster {
     nodeCount: number,
     partitions: number | 'auto',
     masterIndex = 0,
-    flags: readonly string[] = []
+    flags: readonly string[] = [],
+    environment: ClusterOptions['environment'] = {}
   ): Promise<Cluster> {
-    const cluster = new Cluster({ flags: ['--log-level=warn', ...flags] })
+    const cluster = new Cluster({ flags: ['--log-level=warn', ...flags], environment })
     await cluster.configure(nodeCount, partitions, { masterIndex, isAutomatic: partitions === 'auto' })
     await cluster.startAll()
     const client = cluster.client()

@@ -1,18 +1,20 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { ALLOCATOR_ENVIRONMENT } from '../../../src/ports/index.js'
 import { expect } from '../../harness.js'
 import { NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { Cluster, urlFlags } from '../../support/cluster.js'
+import { median } from '../../support/statistics.js'
 import { batch } from '../../client/backup/helpers.js'
 import { expectedHash, fill, hashContents, keepRunning, setItems } from './data.js'
 
 const MIB = 1024 * 1024
 const SAMPLE_EVERY_MS = 50
 /**
- * Memory limits per process, in MiB. `growthMib` limits how far the peak in the last third of a command may exceed the
- * earlier peak.
+ * Memory limits per process, in MiB. `growthMib` limits how far the median in the last third of a command may exceed
+ * the earlier medians. Peaks would not do: garbage adds up to 100 MiB for a few seconds, in any third.
  */
-const LIMITS = { commandMib: 200, nodeMib: 500, growthMib: 48 }
+const LIMITS = { commandMib: 200, nodeMib: 500, growthMib: 40 }
 /**
  * With fewer keys, a command finishes before the heap and the caches have warmed up, so memory growth is not checked.
  */
@@ -31,8 +33,8 @@ function memoryOf(pid: number): number {
 }
 
 /**
- * Runs a `gokeydb` command through one node. Prints the last line of its output, and the peak memory use in each third
- * of its run time.
+ * Runs a `gokeydb` command through one node. Prints the last line of its output, and each process's memory use: the
+ * median in each third of the run time, and the peak.
  */
 async function runMeasured(args: readonly string[], cluster: Cluster | undefined, keyCount: number): Promise<string> {
   const startMs = performance.now()
@@ -47,29 +49,31 @@ async function runMeasured(args: readonly string[], cluster: Cluster | undefined
   const seconds = ((performance.now() - startMs) / 1000).toFixed(1)
   expect.is(code, 0, command.err)
   console.log(`        ${command.out.trim().split('\n').at(-1)}`)
-  const peaks = pids.map((_, at) =>
-    [0, 1, 2].map((third) =>
-      Math.round(
-        Math.max(
-          0,
-          ...samples
-            .slice((third * samples.length) / 3, ((third + 1) * samples.length) / 3)
-            .map((sample) => sample[at] ?? 0)
-        )
-      )
+  const uses = pids.map((_, at) => {
+    const values = samples.map((sample) => Math.round(sample[at]!))
+    const medians = [0, 1, 2].map((third) =>
+      Math.round(median(values.slice((third * values.length) / 3, ((third + 1) * values.length) / 3)))
     )
-  )
+    return { name: at === 0 ? 'command' : `node${at}`, medians, peak: Math.max(...values) }
+  })
   console.log(
-    `          MiB by thirds: ${peaks.map((thirds, at) => `${at === 0 ? 'command' : `node${at}`} ${thirds.join(' ')}`).join(', ')}`
+    `          MiB by thirds: ${uses.map(({ name, medians, peak }) => `${name} ${medians.join(' ')} (peak ${peak})`).join(', ')}`
   )
-  for (const [at, [first = 0, second = 0, last = 0]] of peaks.entries()) {
-    const peak = Math.max(first, second, last)
-    expect.ok(peak > 0 && peak <= (at === 0 ? LIMITS.commandMib : LIMITS.nodeMib), `process ${at} took ${peak} MiB`)
+  for (const { name, medians, peak } of uses) {
+    const [first = 0, second = 0, last = 0] = medians
+    expect.ok(peak > 0 && peak <= (name === 'command' ? LIMITS.commandMib : LIMITS.nodeMib), `${name} took ${peak} MiB`)
     if (keyCount >= GROWTH_KEYS_MIN)
-      expect.ok(last <= Math.max(first, second) + LIMITS.growthMib, `the memory of process ${at} grows`)
+      expect.ok(last <= Math.max(first, second) + LIMITS.growthMib, `the memory of ${name} grows`)
   }
   return `${seconds} s`
 }
+
+/**
+ * Starts nodes with the allocator's settings of `npm start` and the deployment files. Without them, glibc keeps what
+ * one burst of garbage has freed, which cannot be told from a leak.
+ */
+const startCluster = (nodeCount: number, partitions: number): Promise<Cluster> =>
+  Cluster.start(nodeCount, partitions, 0, [], ALLOCATOR_ENVIRONMENT)
 
 /** Three nodes with four partitions are backed up under load, and restored into four nodes with sixteen. */
 export async function backUpManyKeys(keyCount: number): Promise<string> {
@@ -81,7 +85,7 @@ export async function backUpManyKeys(keyCount: number): Promise<string> {
   ]
   const times: string[] = []
   let finalHash: string
-  const source = await Cluster.start(3, 4)
+  const source = await startCluster(3, 4)
   const client = source.client()
   try {
     await fill(client, keyCount)
@@ -110,7 +114,7 @@ export async function backUpManyKeys(keyCount: number): Promise<string> {
     await source.stop()
   }
   times.push(`verify ${await runMeasured(['verify', full], undefined, 0)}`)
-  const target = await Cluster.start(4, 16)
+  const target = await startCluster(4, 16)
   const reader = target.client()
   try {
     times.push(`restore ${await runMeasured(['restore', full], target, keyCount)}`)
