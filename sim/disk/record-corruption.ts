@@ -2,7 +2,7 @@
 import type { Prng } from '../../src/base/index.js'
 import { toRevision } from '../../src/base/index.js'
 import { decodeValueRecord, encodeValueRecord } from '../../src/core/disk-format/index.js'
-import { isExtent, isReference, decodeChunks, readCheckpoint } from '../../src/disk/log/index.js'
+import { isExtent, decodeChunks, readCheckpoint } from '../../src/disk/log/index.js'
 import type { DiskEntry } from '../../src/ports/index.js'
 import { FORGERIES } from '../scenario/faults.js'
 import type { CorruptionKind } from '../scenario/faults.js'
@@ -17,12 +17,14 @@ const FAR_EXPIRY_MS = 2 ** 44
 /**
  * Corrupts a record that is in the database. Data that is replayed at startup is never touched, because the node would
  * refuse to start.
+ * @param written the whole record as the node wrote it. The database may have only a reference to it
  * @returns an undo function, or undefined if this kind of corruption does not apply to the record
  */
 export function corruptRecord(
   { database, files }: { readonly database: VirtualDisk; readonly files: VirtualFiles },
   harm: CorruptionKind,
   { key, value }: DiskEntry,
+  written: Uint8Array,
   random: Prng
 ): (() => void) | undefined {
   const replaceBy = (record: Uint8Array | undefined): (() => void) => {
@@ -40,9 +42,8 @@ export function corruptRecord(
     return replaceBy(flipped)
   }
   if (isForgery(harm)) {
-    if (isReference(value)) return undefined
     if (harm === 'missing-record') return replaceBy(undefined)
-    const stored = decodeValueRecord(key, value)
+    const stored = decodeValueRecord(key, written)
     const changes = {
       'other-value': { value: stored.value.map(() => random.below(256)) },
       'older-value': { revision: toRevision(stored.revision - 1) },

@@ -212,8 +212,9 @@ export class SegmentDisk extends VirtualDisk {
    */
   harm(harm: CorruptionKind, key: Uint8Array, random: Prng): (() => void) | undefined {
     const value = this.get(key)
+    const written = this.#model?.get(key)
     const parts = { database: this, files: this.#files }
-    const undo = value && attempt(() => corruptRecord(parts, harm, { key, value }, random))
+    const undo = value && written && attempt(() => corruptRecord(parts, harm, { key, value }, written, random))
     if (typeof undo !== 'function') return undefined
     this.#isCorrupted = true
     if (this.get(key) !== value) this.#altered.add(idOf(key))

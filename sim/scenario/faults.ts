@@ -27,10 +27,7 @@ export const DETECTABLE_CORRUPTIONS = [
   'cut-segment',
   'record-bit'
 ] as const
-/**
- * Kinds of corruption that leave a well-formed state, so that only a comparison of replicas or a count detects them.
- * They apply only to small values.
- */
+/** Kinds of corruption that leave a well-formed state, so that only a comparison of replicas or a count detects them. */
 export const FORGERIES = ['other-value', 'older-value', 'other-expiry', 'missing-record'] as const
 export type CorruptionKind = (typeof DETECTABLE_CORRUPTIONS)[number] | (typeof FORGERIES)[number]
 

@@ -14,6 +14,7 @@ export const damageMutants: readonly Mutant[] = [
     about: 'Replicas are compared without the times at which their keys expire.',
     find: 'stored.expiresAtMs ?? -1',
     replace: '-1',
+    scenario: 'forged-expiry',
     seedsMax: 40
   },
   {
