@@ -18,12 +18,11 @@ const DURATION_US_MAX = 4_000_000
 const FIRST_DAMAGE_US = 1_500_000
 const COLD_KEY_COUNT = 12
 /**
- * Settings of the segment log (the storage engine) for scenarios with damage. All values are padded to a random length;
- * a third stay small enough to be stored in the database rather than in segment files. Checkpoints, which move records
- * from the log to the database, are frequent, so that a `damage` step finds records there without waiting for the log's
- * timer.
+ * Settings of the segment log (the storage engine) for scenarios with damage. Half of the values are padded, and so are
+ * stored in segment files rather than in the database. Checkpoints, which move records from the log to the database,
+ * are frequent, so that a `damage` step finds records there without waiting for the log's timer.
  */
-const SEGMENTS = { paddedOneIn: 1, checkpointBytes: 1024, tickUs: 500_000 }
+const SEGMENTS = { paddedOneIn: 2, checkpointBytes: 1024, tickUs: 500_000 }
 
 /**
  * Draws a scenario in which records are damaged on every node, on top of other faults, while the nodes scrub every few
