@@ -10,11 +10,11 @@ steps:
   - {at: 1s, set: {key: a, value: v, through: node1, answer: ok}}
   - {at: 1s, set: {key: b, value: v, through: node1, answer: ok}}
   - {at: 2s, scale: 1}
-  - {on: map-commit-merge-committed, wipe: node6}
+  - {on: map-commit-merge-committed, crash: node6}
   - {on: map-commit-merge-committed, cancel-plan: }
   - {at: 3s, check: {partitions: 2, within: 27s}}
   - {at: 30s, leave: {node: node6, through: node1}}
-  - {at: 34s, start: node6}
+  - {at: 34s, wipe: node6}
   - {at: 60s, crash: node4}
   - {at: 61s, set: {key: a, value: w, through: node1, timeout: 10s, answer: ok}}
   - {at: 61s, set: {key: b, value: w, through: node1, timeout: 10s, answer: ok}}

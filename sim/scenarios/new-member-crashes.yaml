@@ -10,7 +10,7 @@ clients: {rate: 200/s, keys: 300}
 steps:
   - {at: 6s, start: node3}
   - {on: installing, partition: 0, node: node3, nth: 1, delay: 3ms, crash: {node: node3, loses: tail, restart: 50ms}}
-  - {on: installing, partition: 0, node: node3, nth: 2, delay: 5ms, crash: {node: node3, loses: nothing, restart: 1s}}
+  - {on: installing, partition: 0, node: node3, nth: 2, delay: 100us, crash: {node: node3, loses: nothing, restart: 1s}}
   - {on: installed, partition: 0, node: node3, nth: 1, crash: {node: node3, loses: everything, restart: 2s}}
   - at: 14s
     check: {caught-up: 0, within: 15s}

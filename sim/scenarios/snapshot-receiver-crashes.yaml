@@ -8,9 +8,9 @@ clients: {rate: 200/s, keys: 300}
 steps:
   - {at: 1s, crash: {node: node3, loses: everything}}
   - {at: 6s, start: node3}
-  - {on: installing, node: node3, nth: 1, crash: {node: node3, loses: everything, restart: 50ms}}
-  - {on: installing, node: node3, nth: 2, delay: 2ms, crash: {node: node3, loses: tail, restart: 1ms}}
-  - {on: installed, node: node3, nth: 1, crash: {node: node3, loses: everything, restart: 2s}}
+  - {on: installing, partition: 0, node: node3, from: 6s, crash: {node: node3, loses: everything, restart: 1s}}
+  - {on: installing, partition: 0, node: node3, from: 7s, delay: 300us, crash: {node: node3, loses: tail, restart: 1ms}}
+  - {on: installed, partition: 0, node: node3, from: 6s, crash: {node: node3, loses: everything, restart: 2s}}
   - at: 14s
     check: {caught-up: 0, within: 15s}
 duration: 30s

@@ -7,11 +7,11 @@ partitions: 2
 clients: {rate: 20/s, retries: 2}
 steps:
   - {at: 1s, set: {key: k, value: v, through: node1, answer: ok}}
-  - {at: 2s, wipe: node3}
+  - {at: 2s, crash: node3}
   - {at: 10s, leave: {node: node3, through: node1}}
-  - {at: 12s, start: node3}
-  - {at: 20s, wipe: node2}
-  - {at: 21s, start: node2}
+  - {at: 12s, wipe: node3}
+  - {at: 20s, crash: node2}
+  - {at: 21s, wipe: node2}
   - {at: 30s, leave: {node: node2, through: node1}}
   - {at: 40s, crash: node1}
   - {at: 41s, get: {key: k, through: node2, timeout: 20s, answer: "value:v"}}
