@@ -51,6 +51,8 @@ export interface RunResult {
   readonly acknowledged: number
   /** How many of the scenario's steps were executed, for each kind of action. */
   readonly faults: ReadonlyMap<string, number>
+  /** The ids of the steps that inject a fault or give a command, but had no effect in this run. */
+  readonly skippedSteps: readonly number[]
   /** Event counters of the store's clients and of the nodes' `SegmentLog`s. Empty if the scenario uses neither. */
   readonly totals: Readonly<Record<string, number>>
   readonly history: OperationHistory
@@ -72,6 +74,8 @@ const VIOLATIONS_MAX = 1000
  * A node that exited on its own is restarted after this delay, in µs of virtual time, as if by a process supervisor.
  */
 const SUPERVISOR_US = 500_000
+/** Requests and checks, which leave no note in the trace. */
+const UNNOTED_ACTIONS: ReadonlySet<string> = new Set(['set', 'delete', 'get', 'batch', 'cold-keys', 'check'])
 
 /**
  * Runs a scenario: the nodes start, clients send requests, and faults are injected and finally all ended. The
@@ -85,6 +89,7 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
 class ScenarioRun {
   readonly #scenario: Scenario
   readonly #options: RunOptions
+  readonly #notedSteps = new Set<number>()
   readonly #world: World
   readonly #names: readonly string[]
   readonly #violations: Violation[] = []
@@ -200,6 +205,7 @@ class ScenarioRun {
         this.#violate(invariant, text, node)
       },
       note: (step, text, nodes) => {
+        this.#notedSteps.add(step)
         this.#hash.text(text)
         options.sink?.fault({ atUs: world.events.nowUs, step, text, nodes })
       }
@@ -315,6 +321,9 @@ class ScenarioRun {
       operations: this.#clients.history.count,
       acknowledged: this.#clients.history.acknowledgedCount,
       faults: this.#actions.counts,
+      skippedSteps: scenario.steps
+        .filter(({ id, action }) => !UNNOTED_ACTIONS.has(action.do) && !this.#notedSteps.has(id))
+        .map(({ id }) => id),
       history: this.#clients.history,
       linearizations,
       warmUpEndUs,

@@ -37,15 +37,20 @@ export function directedScenarios(share: number): void {
 }
 
 /**
- * Defines a suite with one test for each scenario file. The simulator must run the scenario without a violation.
+ * Defines a suite with one test for each scenario file. The simulator must run the scenario without a violation, and
+ * inject each of its faults. It skips a step whose event does not occur, or whose node is in the wrong state.
  * @param names files in `sim/scenarios`
  */
 export function runsAsExpected(title: string, seed: string, names: readonly string[]): void {
   suite(title, ({ test }) => {
     for (const name of names) {
       test(`${name} has the expected result`, async () => {
-        const result = await runScenario(load('scenarios', name), { seed })
-        expect.equal(result.violations, [], `npm run sim -- --scenario sim/scenarios/${name} --seed ${seed}`)
+        const { violations, skippedSteps } = await runScenario(load('scenarios', name), { seed })
+        expect.equal(
+          { violations, skippedSteps },
+          { violations: [], skippedSteps: [] },
+          `npm run sim -- --scenario sim/scenarios/${name} --seed ${seed}`
+        )
       })
     }
   })
