@@ -255,14 +255,16 @@ export class DamageInjector {
     const isForged = isForgery(harm)
     const keepersOf = (victim: DiskEntry): DiskState[] =>
       replicas.filter((replica) => replica !== own && this.#keeps(replica, victim))
+    const sparesLogs = !isForged && needsCompleteLogs(this.#context.scenario)
     const isAllowed = (victim: DiskEntry): boolean => {
       const key = keyOf(victim.key)
+      // Like a shortened log, a damaged key that was written twice may cause a snapshot (seed 2164).
+      if (sparesLogs && !this.#cold.has(key)) return false
       if (!isForged) return this.#corrupted.get(key) !== true && keepersOf(victim).length > 0
       const honest = keepersOf(victim).filter(({ node }) => !this.#outvoted.has(node.name))
       const holders = replicas.filter(({ records }) => records.has(nameOf(victim.key)))
       return !this.#corrupted.has(key) && 2 * honest.length > holders.length
     }
-    const sparesLogs = !isForged && needsCompleteLogs(this.#context.scenario)
     const victims = tryCorrupt(own, harm, record, random, isAllowed, sparesLogs)?.victims
     if (victims === undefined) return false
     for (const victim of victims) {
