@@ -54,7 +54,12 @@ for (let number = 0; !stop.signal.aborted; number++) {
   await pause(SET_EVERY_MS)
 }
 let lostCount = 0
-for (const key of acknowledged) if ((await request(`/get?key=${key}`)) !== key) lostCount++
+for (const key of acknowledged) {
+  const value = await request(`/get?key=${key}`)
+  // A read without a response says nothing about the key.
+  if (value === undefined) failedCount++
+  else if (value !== key) lostCount++
+}
 console.log(
   `${acknowledged.length} writes, ${failedCount} failed, ${lostCount} lost, the slowest took ${slowestMs.toFixed(0)} ms`
 )
