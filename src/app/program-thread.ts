@@ -136,7 +136,7 @@ export class ProgramThread implements ProgramWorker {
     worker.on('message', (notice: WorkerNotice) => {
       if (this.#thread?.worker === worker) this.#onNotice(notice)
     })
-    worker.on('error', (error) => {
+    worker.on('error', (error: NodeJS.ErrnoException) => {
       if (this.#thread?.worker === worker) this.#onError(error)
     })
     return { worker, channel: new CallChannel(shared, port1) }

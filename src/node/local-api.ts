@@ -50,7 +50,7 @@ type Handlers = {
   ) => ResultOf<Name>
 }
 
-// oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the class's static block adds these methods
+/* oxlint-disable typescript/no-unsafe-declaration-merging -- the class's static block adds these methods */
 export interface LocalApi extends CallMethods {}
 
 /**

@@ -1,7 +1,6 @@
 import { constants, PerformanceObserver } from 'node:perf_hooks'
-import type { NodeGCPerformanceDetail, PerformanceEntry } from 'node:perf_hooks'
 import { setFlagsFromString } from 'node:v8'
-import { BUSY_SEMI_SPACE_BYTES, generationSizes, SEMI_SPACE_BYTES } from './young-generation.js'
+import { BUSY_SEMI_SPACE_BYTES, collectionKindOf, generationSizes, SEMI_SPACE_BYTES } from './young-generation.js'
 
 /**
  * By how much the heap may grow before the next full garbage collection, in percent of its size after the previous one.
@@ -87,11 +86,8 @@ export function adaptHeapGrowth(): void {
   const growth = new HeapGrowthTuner()
   new PerformanceObserver((list) => {
     const { youngBytes, oldBytes } = generationSizes()
-    const full = list.getEntries().find(isFullCollection)
+    const full = list.getEntries().find((entry) => collectionKindOf(entry) === constants.NODE_PERFORMANCE_GC_MAJOR)
     if (full === undefined) growth.recordYoungCollection(oldBytes)
     else setHeapGrowth(growth.recordFullCollection(oldBytes, youngBytes, full.startTime))
   }).observe({ type: 'gc' })
 }
-
-const isFullCollection = ({ detail }: PerformanceEntry): boolean =>
-  (detail as NodeGCPerformanceDetail).kind === constants.NODE_PERFORMANCE_GC_MAJOR

@@ -1,5 +1,5 @@
 import { constants, PerformanceObserver } from 'node:perf_hooks'
-import type { NodeGCPerformanceDetail, PerformanceEntry } from 'node:perf_hooks'
+import type { PerformanceEntry, PerformanceNodeEntry } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 import { MIB } from '../base/index.js'
 
@@ -91,15 +91,16 @@ export function limitYoungGeneration(heapBudgetBytes: number, hasAmpleMemory: bo
     const { youngBytes, oldBytes } = generationSizes()
     const pausesMs = list
       .getEntries()
-      .filter(isYoungCollection)
+      .filter((entry) => collectionKindOf(entry) === constants.NODE_PERFORMANCE_GC_MINOR)
       .map(({ duration }) => duration)
     if (hasAmpleMemory) limit.recordCollections({ nowMs: performance.now(), pausesMs, youngBytes, oldBytes })
     setFactor(2 * youngBytes <= limit.bytes ? 2 : 1)
   }).observe({ type: 'gc' })
 }
 
-const isYoungCollection = ({ detail }: PerformanceEntry): boolean =>
-  (detail as NodeGCPerformanceDetail).kind === constants.NODE_PERFORMANCE_GC_MINOR
+/** The kind of the garbage collection that a `gc` entry reports: one of `constants.NODE_PERFORMANCE_GC_*`. */
+export const collectionKindOf = (entry: PerformanceEntry): number =>
+  ((entry as PerformanceNodeEntry).detail as { readonly kind: number }).kind
 
 /**
  * Measures V8's heap: the capacity of one semi-space of the young generation, and the bytes used in the old generation.

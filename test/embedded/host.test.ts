@@ -17,7 +17,7 @@ async function runScript(script: string, path = temporaryDirectory()): Promise<s
     timeout: 50_000
   }).catch((error: unknown) => {
     const { signal, code, message, stdout: output } = error as ExecFileException
-    throw new Error(`the process ended with ${signal ?? code}: ${message}${output}`)
+    throw new Error(`the process ended with ${signal ?? code}: ${message}${String(output)}`)
   })
   return (stdout + stderr).trim()
 }

@@ -111,7 +111,7 @@ async function sendPipelined(base: string, { take, requestOf, onResponse }: KeyR
   )
   await new Promise<void>((resolve) => {
     socket.on('connect', fill)
-    socket.on('data', (bytes) => {
+    socket.on('data', (bytes: Buffer) => {
       reader.push(bytes)
       fill()
     })

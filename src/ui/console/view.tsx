@@ -21,7 +21,7 @@ function Console({ permissions }: { readonly permissions: TokenPermissions }): J
   const output = useRef<HTMLDivElement>(null)
   // The URL and `SELECT` both choose the database. The URL has no effect on lines that were already submitted.
   const db = databaseOf(useLocation().parameters, permissions)
-  const seenDb = useRef<number>()
+  const seenDb = useRef<number>(undefined)
   if (!isBusy && db !== seenDb.current) interpreter.db = seenDb.current = db
   useLayoutEffect(() => {
     if (!isBusy && interpreter.db !== db) showDatabase(interpreter.db)

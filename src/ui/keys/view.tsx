@@ -237,8 +237,8 @@ function useFocus(
   key: Bytes | undefined,
   isNew: boolean
 ): {
-  treeRef: RefObject<HTMLUListElement>
-  headingRef: RefObject<HTMLHeadingElement>
+  treeRef: RefObject<HTMLUListElement | null>
+  headingRef: RefObject<HTMLHeadingElement | null>
   focus: (on: 'tree' | 'heading') => void
 } {
   const treeRef = useRef<HTMLUListElement>(null)

@@ -60,7 +60,7 @@ export function TextField({ label, hint, error, onChange, inputRef, ...rest }: T
         <Control
           {...control}
           {...verbatim}
-          {...rest}
+          {...(rest as InputHTMLAttributes)}
           ref={inputRef ?? null}
           onInput={(event) => onChange(event.currentTarget.value)}
         />

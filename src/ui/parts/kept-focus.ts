@@ -6,7 +6,7 @@ import { useEffect, useRef } from 'preact/hooks'
  * token, the keyboard focus moves to the heading of that element's card. Otherwise the browser would reset the focus to
  * the top of the page.
  */
-export function useKeptFocus(): RefObject<HTMLDivElement> {
+export function useKeptFocus(): RefObject<HTMLDivElement | null> {
   const ref = useRef<HTMLDivElement>(null)
   useEffect(() => {
     const view = ref.current

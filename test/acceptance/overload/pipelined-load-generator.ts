@@ -101,7 +101,7 @@ export class PipelinedLoadGenerator {
         .on('close', () => {
           this.#end(line, 'failed', line.depth)
         })
-        .on('data', (bytes) => {
+        .on('data', (bytes: Buffer) => {
           read(bytes)
           this.#fill()
         })

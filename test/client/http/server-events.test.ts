@@ -20,6 +20,7 @@ suite('the parser of server-sent events', ({ test }) => {
   test('rejects an event that never ends', () => {
     const parser = new ServerEventParser()
     const text = 'a'.repeat(1024 * 1024)
+    parser.push('data: ')
     expect.throws(() => {
       for (let count = 0; count <= 64; count++) parser.push(text)
     }, /an event without an end/)

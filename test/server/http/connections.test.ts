@@ -26,8 +26,8 @@ class RecordingSocket extends Socket {
     return this
   }
 
-  override setKeepAlive(on?: boolean, afterMs?: number): this {
-    this.set.push(`probes: ${on}, after ${afterMs} ms`)
+  override setKeepAlive(on?: unknown, afterMs?: number): this {
+    this.set.push(`probes: ${String(on)}, after ${afterMs} ms`)
     return this
   }
 }

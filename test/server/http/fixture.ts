@@ -71,7 +71,7 @@ export class RawHttpClient {
   /** @param to a port of the loopback address, or a connection */
   constructor(to: number | Socket) {
     this.socket = typeof to === 'number' ? connect({ port: to, host: '127.0.0.1' }) : to
-    this.socket.on('data', (chunk) => {
+    this.socket.on('data', (chunk: Buffer) => {
       this.#received = Buffer.concat([this.#received, chunk])
       this.#wake()
     })

@@ -103,7 +103,8 @@ export class SubscriptionManager implements Subscriber {
     const { reply, changed } = this.#plan(kind, args.map(latin1), 'subscribe')
     const rejection = command.reserve(reply.bytes.length)
     if (rejection !== undefined || changed.size === 0) return command.done(rejection ?? reply)
-    const unconfirmed = (this.#unconfirmed = { kind, names: changed, hasReply: false as boolean })
+    const unconfirmed = { kind, names: changed, hasReply: false }
+    this.#unconfirmed = unconfirmed
     for (const name of changed) this.names[kind].add(name)
     this.#checkInvalidation()
     const topics = [...changed].map((name) => topicOf(kind, name))

@@ -29,7 +29,7 @@ async function recordingProxy(
       [server, client, received]
     ] as const) {
       from
-        .on('data', (chunk) => {
+        .on('data', (chunk: Buffer) => {
           kept.push(chunk)
         })
         .on('error', () => {
@@ -70,7 +70,7 @@ const EXCHANGES: Readonly<Record<string, (socket: Socket) => Promise<string>>> =
   'a stream': async (socket) => {
     let text = ''
     socket
-      .on('data', (chunk) => {
+      .on('data', (chunk: Buffer) => {
         text += String(chunk)
       })
       .write(get('/v1/watch?key=large&since=start'))
