@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { escapeBytes, sanitizeText, jsonLine, unescapeBytes } from '../../src/cli/output/escapes.js'
 import { localUrls } from '../../src/cli/requests/addresses.js'
 import type { DataLine } from '../../src/cli/data/data-command.js'
@@ -188,8 +188,8 @@ suite('what a terminal is shown', ({ test }) => {
     )
   })
 
-  test('of any bytes has no control character, and --escaped reads it back', () => {
-    fc.assert(
+  test('of any bytes has no control character, and --escaped reads it back', async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(fc.uint8Array(), text).map((given) => Buffer.from(given)),
         (bytes) => {
@@ -205,8 +205,8 @@ suite('what a terminal is shown', ({ test }) => {
     )
   })
 
-  test('of JSON and of sentences has no control character but line breaks', () => {
-    fc.assert(
+  test('of JSON and of sentences has no control character but line breaks', async () => {
+    await fc.assert(
       fc.property(text, (given) => {
         expect.not.match(jsonLine(given).slice(0, -1) + sanitizeText(given).replaceAll('\n', ''), DANGEROUS)
         expect.is(JSON.parse(jsonLine(given)), given)

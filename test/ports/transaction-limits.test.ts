@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeCommandEntry, encodeCommandEntry, TIME_MS_MAX } from '../../protocols/index.js'
 import type { Transaction } from '../../protocols/index.js'
 import { validateTransaction } from '../../src/ports/index.js'
@@ -39,8 +39,8 @@ const transaction = record({
 })
 
 suite('the limits of transactions', ({ test }) => {
-  test('let nothing through that a replica could not decode, which would stop its partition', () => {
-    const accepted = (fc.sample(transaction, { seed: 1, numRuns: 5000 }) as Transaction[]).filter(
+  test('let nothing through that a replica could not decode, which would stop its partition', async () => {
+    const accepted = ((await fc.sample(transaction, { seed: 1, numRuns: 5000 })) as Transaction[]).filter(
       (each) => validateTransaction(each) === undefined
     )
     expect.ok(accepted.length > 500, `${accepted.length} are accepted`)

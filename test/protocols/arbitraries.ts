@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   LINEAGE_MARK_COUNT_MAX,
   LINEAGE_MARK_MAX,

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Arbitrary } from 'fast-check'
 import {
   decodeClusterFrame,
@@ -51,7 +51,7 @@ export interface CodecCase {
    * Calls `check` for `runs` generated values. Each sample has the value's encoded bytes and its plain object for
    * protobufjs.
    */
-  each(seed: number, runs: number, check: (sample: Sample) => void): void
+  each(seed: number, runs: number, check: (sample: Sample) => void): Promise<void>
   decode(bytes: Uint8Array): unknown
   /** `bytes` after one decode-encode round trip, and after two. The two results are equal if decoding loses nothing. */
   roundTripTwice(bytes: Uint8Array): readonly [Buffer, Buffer]
@@ -79,8 +79,8 @@ function codecCase<Value>(protocol: string, message: string, codec: Codec<Value>
   return {
     name: `${protocol} ${message}`,
     type,
-    each: (seed, runs, check) => {
-      fc.assert(
+    each: async (seed, runs, check) => {
+      await fc.assert(
         fc.property(codec.arbitrary, (value) => {
           const bytes = codec.encode(value)
           check({ value, bytes, plain: codec.plain?.(value) ?? schemaDecode(type, bytes) })

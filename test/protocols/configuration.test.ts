@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { DecodeError, toMemberId } from '../../src/base/index.js'
 import { decodeConfiguration, encodeConfiguration, validateConfiguration } from '../../protocols/replication/index.js'
 import { expect, suite } from '../harness.js'
@@ -8,9 +8,9 @@ const members = (...numbers: number[]) => numbers.map(toMemberId)
 const hex = (text: string): Uint8Array => Buffer.from(text.replaceAll(' ', ''), 'hex')
 
 suite('the payload of a configuration entry', ({ test }) => {
-  test('is decoded to the same sets, each in ascending order', () => {
+  test('is decoded to the same sets, each in ascending order', async () => {
     const sorted = (some: readonly number[]): number[] => [...some].sort((a, b) => a - b)
-    fc.assert(
+    await fc.assert(
       fc.property(configuration, ({ voters, learners }) => {
         expect.equal(decodeConfiguration(encodeConfiguration({ voters, learners })), {
           voters: sorted(voters),
@@ -69,8 +69,8 @@ suite('the payload of a configuration entry', ({ test }) => {
     }
   })
 
-  test('of random bytes is decoded or rejected, without another error', () => {
-    fc.assert(
+  test('of random bytes is decoded or rejected, without another error', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         try {
           expect.is(validateConfiguration(decodeConfiguration(bytes)), undefined)

@@ -13,9 +13,9 @@ const BASES = 120
  */
 const BASE_SIZE_BYTES_MAX = 2500
 
-function basesOf(codec: CodecCase): Buffer[] {
+async function basesOf(codec: CodecCase): Promise<Buffer[]> {
   const bases: Buffer[] = []
-  codec.each(7, BASES, ({ bytes }) => {
+  await codec.each(7, BASES, ({ bytes }) => {
     if (bytes.length > 0 && bytes.length <= BASE_SIZE_BYTES_MAX) bases.push(bytes)
   })
   return bases
@@ -31,10 +31,10 @@ suite('damaged bytes', ({ test, before }) => {
     const mutants = codec.name.endsWith('Frame') ? FRAME_MUTANTS : RECORD_MUTANTS
     test(
       `${codec.name}: ${mutants} damaged ones are decoded to something legal or rejected with a DecodeError, within a short time`,
-      () => {
+      async () => {
         const seed = `damaged ${codec.name}`
         const prng = new Prng(seed)
-        const bases = basesOf(codec)
+        const bases = await basesOf(codec)
         let rejected = 0
         let slowestMs = 0
         for (let i = 0; i < mutants; i++) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Arbitrary } from 'fast-check'
 import type { LinkItem, PubSubFrame } from '../../protocols/index.js'
 import { peerOf } from '../../sim/world/identities.js'

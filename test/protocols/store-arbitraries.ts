@@ -1,5 +1,5 @@
 /** Random transactions, queries and results, within the protocol's limits. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { toBucket, toPeerId, toRevision } from '../../protocols/types/index.js'
 import { INTEGER_MAX, INTEGER_MIN, SCAN_BYTES_MAX, SCAN_COUNT_MAX, TIME_MS_MAX } from '../../protocols/index.js'
 import { encodeSavedKeys } from '../../protocols/kv/index.js'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { toRevision } from '../../src/base/index.js'
 import type { Change, ChangeSpan, WatchMessage } from '../../protocols/index.js'
 import { anyKey, buckets as anyRange, timeMs } from './store-arbitraries.js'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { EVENTS, lateMax, validateForSegments, WORKLOADS } from '../../sim/scenario/index.js'
 import type { Action, Check, Scenario, Step, When } from '../../sim/scenario/index.js'
 

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Prng } from '../../src/base/index.js'
 import { formatError, readScenario, writeScenario } from '../../sim/scenario/index.js'
 import type { Scenario } from '../../sim/scenario/index.js'
@@ -508,8 +508,8 @@ suite('hostile scenario files', ({ test }) => {
 })
 
 suite('writing a scenario', ({ test }) => {
-  test('gives a file that reads as the same scenario', () => {
-    fc.assert(
+  test('gives a file that reads as the same scenario', async () => {
+    await fc.assert(
       fc.property(scenarios, (scenario) => {
         expect.equal(read(writeScenario(scenario)), scenario)
       }),

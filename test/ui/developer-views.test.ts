@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { splitInline } from '../../src/base/index.js'
 import { formatReply } from '../../src/ui/console/replies.js'
 import { type Bytes, NO_BYTES, fromText } from '../../src/ui/keys/bytes.js'
@@ -47,9 +47,9 @@ suite("the developer's views", ({ test }) => {
     )
   })
 
-  test('a reply of any bytes can be pasted into a command, and a long one is cut', () => {
+  test('a reply of any bytes can be pasted into a command, and a long one is cut', async () => {
     const unit = fc.constantFrom('\\', 'x41', '"', "'", ' ', '\n', '\0', '\xff', '\xc3\xbc', '\xe2\x80\xae')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit }), (bytes) => {
         expect.equal(splitInline(fromText(formatReply({ base64: btoa(bytes) }))), [bytes])
       }),

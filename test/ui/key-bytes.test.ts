@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   type Bytes,
   afterPrefix,
@@ -61,8 +61,8 @@ suite('a key in the web UI', ({ test }) => {
     ])
   })
 
-  test('is the same after it was shown and typed again, or sent in a URL or in JSON', () => {
-    fc.assert(
+  test('is the same after it was shown and typed again, or sent in a URL or in JSON', async () => {
+    await fc.assert(
       fc.property(anyBytes, (key) => {
         expect.is(parseKey(keyText(key)), key)
         expect.is(unescape(new URL(`http://node/?key=${percentEncode(key)}`).search.slice('?key='.length)), key)
@@ -88,8 +88,8 @@ suite('a value in the web UI', ({ test }) => {
     )
   })
 
-  test('keeps each byte through every editor that accepts it', () => {
-    fc.assert(
+  test('keeps each byte through every editor that accepts it', async () => {
+    await fc.assert(
       fc.property(anyBytes, fc.constantFrom('text', 'json', 'hex'), (value, format) => {
         const draft = createDraft(value, format)
         expect.ok(draft !== undefined || format !== 'hex')
@@ -100,8 +100,8 @@ suite('a value in the web UI', ({ test }) => {
     )
   })
 
-  test('is indented like JSON.stringify does it', () => {
-    fc.assert(
+  test('is indented like JSON.stringify does it', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         expect.is(indentJson(JSON.stringify(value)), JSON.stringify(value, undefined, 2))
         expect.is(compactJson(JSON.stringify(value, undefined, '\t')), JSON.stringify(value))

@@ -1,5 +1,5 @@
 import { setImmediate as turn } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Bytes } from '../../src/ui/keys/bytes.js'
 import { type Change, KeyTree, OPEN_FOLDER_COUNT_MAX, PAGE_ENTRY_COUNT, type Scan } from '../../src/ui/keys/key-tree.js'
 import { type Watch, followChanges } from '../../src/ui/keys/live-changes.js'
@@ -130,32 +130,27 @@ suite('the tree of keys', ({ test }) => {
     const key = fc.string({ unit: fc.constantFrom('a', 'b', '/', ':', '\xff'), minLength: 1, maxLength: 4 })
     const step = fc.tuple(fc.constantFrom('set', 'delete', 'delete', 'open', 'refresh', 'probe', 'wait'), key, fc.nat())
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(key),
-        fc.array(step, { size: 'medium' }),
-        fc.boolean(),
-        async (keys, steps, isReversed) => {
-          const world = new KeyTreeFixture(keys, 2, isReversed)
-          const running = [world.tree.refresh()]
-          for (const [kind, key, choice] of steps) {
-            const folders = world.tree.rows().flatMap((row) => (row.kind === 'folder' ? row.entry.key : []))
-            if (kind === 'set') world.change(kind, key)
-            else if (kind === 'delete') world.change(kind, [...world.keys][choice % world.keys.size] ?? key)
-            else if (kind === 'open' && folders.length > 0)
-              running.push(world.tree.open(folders[choice % folders.length]!))
-            else if (kind === 'refresh') running.push(world.tree.refresh())
-            else if (kind === 'probe') running.push(world.tree.dropEmptyFolders())
-            else await turn()
-          }
-          await Promise.all(running)
-          for (let round = 0; round < 20; round++) await world.tree.dropEmptyFolders()
-          const fresh = new KeyTreeFixture([...world.keys], Infinity, isReversed)
-          await fresh.tree.refresh()
-          for (const row of world.tree.rows())
-            if (row.kind === 'folder' && row.isOpen) await fresh.tree.open(row.entry.key)
-          expect.equal(world.lines(), fresh.lines())
+      fc.property(fc.array(key), fc.array(step, { size: 'medium' }), fc.boolean(), async (keys, steps, isReversed) => {
+        const world = new KeyTreeFixture(keys, 2, isReversed)
+        const running = [world.tree.refresh()]
+        for (const [kind, key, choice] of steps) {
+          const folders = world.tree.rows().flatMap((row) => (row.kind === 'folder' ? row.entry.key : []))
+          if (kind === 'set') world.change(kind, key)
+          else if (kind === 'delete') world.change(kind, [...world.keys][choice % world.keys.size] ?? key)
+          else if (kind === 'open' && folders.length > 0)
+            running.push(world.tree.open(folders[choice % folders.length]!))
+          else if (kind === 'refresh') running.push(world.tree.refresh())
+          else if (kind === 'probe') running.push(world.tree.dropEmptyFolders())
+          else await turn()
         }
-      ),
+        await Promise.all(running)
+        for (let round = 0; round < 20; round++) await world.tree.dropEmptyFolders()
+        const fresh = new KeyTreeFixture([...world.keys], Infinity, isReversed)
+        await fresh.tree.refresh()
+        for (const row of world.tree.rows())
+          if (row.kind === 'folder' && row.isOpen) await fresh.tree.open(row.entry.key)
+        expect.equal(world.lines(), fresh.lines())
+      }),
       { seed: 24, numRuns: 500 }
     )
   })

@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { KEY_SIZE_BYTES_MAX, TREE_RECORD_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { CollectionType } from '../../../protocols/kv/index.js'
 import { KIB } from '../../../src/base/index.js'
@@ -159,8 +159,8 @@ suite('a round trip through a backup, and through an export', ({ test, before, a
     'keeps collections of every type, count and element size',
     async () => {
       await fc.assert(
-        fc.asyncProperty(shapes, (shape) => expectRoundTrip(commandsFor(shape))),
-        { examples: EXAMPLES, numRuns: EXAMPLES.length + RUN_COUNT, endOnFailure: true, includeErrorInReport: true }
+        fc.property(shapes, (shape) => expectRoundTrip(commandsFor(shape))),
+        { examples: EXAMPLES, numRuns: EXAMPLES.length + RUN_COUNT, endOnFailure: true }
       )
     },
     { limitMs: 20_000 * (EXAMPLES.length + RUN_COUNT) }

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Level } from 'level'
 import { MIB } from '../../../src/base/index.js'
 import type { Entry } from '../../../src/client/transfer/import-batch.js'
@@ -55,7 +55,7 @@ suite('lines of JSON', ({ test }) => {
       { noNullPrototype: true }
     )
     await fc.assert(
-      fc.asyncProperty(fc.array(entry), fc.integer({ min: 3, max: 400 }), async (entries, size) => {
+      fc.property(fc.array(entry), fc.integer({ min: 3, max: 400 }), async (entries, size) => {
         expect.equal(await read('-', cut(Buffer.from(entries.map(formatLine).join('')), size)), {
           entries,
           rejected: []

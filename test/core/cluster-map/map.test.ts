@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   Prng,
   SYSTEM_PARTITION,
@@ -210,8 +210,8 @@ suite('map commands', ({ test }) => {
 suite('map lookups', ({ test }) => {
   const map = createInitialMap(plan(3, [1, 2], { replicaSets: [[0, 1], [2]] }))
 
-  test('find members by id, name and peer, or nothing', () => {
-    fc.assert(
+  test('find members by id, name and peer, or nothing', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 6 }), (number) => {
         expect.is(memberById(map, toMemberId(number))?.name, number <= 3 ? nodeName(number) : undefined)
         expect.is(memberByName(map, nodeName(number))?.id, number <= 3 ? number : undefined)

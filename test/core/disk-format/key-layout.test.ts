@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   DecodeError,
   PARTITION_ID_MAX,
@@ -106,10 +106,10 @@ suite('storage keys', ({ test }) => {
     }
   })
 
-  test('can be parsed again, and are all different', () => {
+  test('can be parsed again, and are all different', async () => {
     expect.equal(parseMetaKey(nodeKey()), { kind: 'node' })
     expect.equal(parseMetaKey(peerKey(PEER)), { kind: 'peer', peer: PEER })
-    fc.assert(
+    await fc.assert(
       fc.property(anyPartition, anyIndex, anyBucket, anyKey, (partition, firstIndex, bucket, key) => {
         expect.equal(parseMetaKey(logKey(partition, firstIndex)), { kind: 'log', partition, firstIndex })
         expect.equal(parseMetaKey(sessionKey(partition, PEER)), { kind: 'session', partition, peer: PEER })
@@ -173,8 +173,8 @@ suite('storage keys', ({ test }) => {
     }
   })
 
-  test('of any bytes are rejected, or parsed to values that give the same key', () => {
-    fc.assert(
+  test('of any bytes are rejected, or parsed to values that give the same key', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 14 }), (bytes) => {
         try {
           const { bucket, key } = parseDataKey(bytes)
@@ -195,8 +195,8 @@ suite('storage keys', ({ test }) => {
 })
 
 suite('storage ranges', ({ test }) => {
-  test('of a log contain its records in the order of their indexes, and none of other partitions', () => {
-    fc.assert(
+  test('of a log contain its records in the order of their indexes, and none of other partitions', async () => {
+    await fc.assert(
       fc.property(anyPartition, anyPartition, anyIndex, anyIndex, (partition, other, left, right) => {
         expect.ok(isIn(logKey(partition, left), logRange(partition)))
         expect.is(isIn(logKey(other, left), logRange(partition)), other === partition)
@@ -205,8 +205,8 @@ suite('storage ranges', ({ test }) => {
     )
   })
 
-  test('of sessions contain those of one partition', () => {
-    fc.assert(
+  test('of sessions contain those of one partition', async () => {
+    await fc.assert(
       fc.property(anyPartition, anyPartition, (partition, other) => {
         expect.is(isIn(sessionKey(other, PEER), sessionRange(partition)), other === partition)
         expect.not(isIn(logKey(other, toLogIndex(1)), sessionRange(partition)))
@@ -214,8 +214,8 @@ suite('storage ranges', ({ test }) => {
     )
   })
 
-  test('of data contain exactly the requested buckets, ordered by bucket and key', () => {
-    fc.assert(
+  test('of data contain exactly the requested buckets, ordered by bucket and key', async () => {
+    await fc.assert(
       fc.property(anyBucket, anyBucket, anyBucket, anyKey, anyKey, (one, two, bucket, key, otherKey) => {
         const [first, last] = one <= two ? [one, two] : [two, one]
         expect.is(isIn(dataKey(bucket, key), dataRange({ first, last })), bucket >= first && bucket <= last)

@@ -1,5 +1,5 @@
 import { crc32 as zlibCrc32 } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   AssertionError,
   BUCKET_COUNT,
@@ -129,8 +129,8 @@ suite('crc32', ({ test }) => {
     expect.is(crc32(new Uint8Array(new ArrayBuffer(0)), 5), 5)
   })
 
-  test('agrees with zlib on any part of any bytes, short or long, in one chunk or in two', () => {
-    fc.assert(
+  test('agrees with zlib on any part of any bytes, short or long, in one chunk or in two', async () => {
+    await fc.assert(
       fc.property(anyBytes, fc.nat(200), fc.nat(200), (bytes, left, right) => {
         const [start, end] = [Math.min(left, right, bytes.length), Math.min(Math.max(left, right), bytes.length)]
         expect.is(crc32(bytes, 0, start, end), zlibCrc32(bytes.subarray(start, end)))
@@ -139,9 +139,9 @@ suite('crc32', ({ test }) => {
     )
   })
 
-  test('agrees with zlib on large parts, the first time and from memory, after any other bytes', () => {
+  test('agrees with zlib on large parts, the first time and from memory, after any other bytes', async () => {
     const bytes = Buffer.alloc(1 << 21).map((_, at) => Math.imul(at, at) >>> 7)
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(fc.nat(40_000), fc.nat(bytes.length - 1)),
         fc.integer({ min: 0, max: 2 ** 32 - 1 }),
@@ -155,8 +155,8 @@ suite('crc32', ({ test }) => {
 })
 
 suite('records with a checksum', ({ test }) => {
-  test('can be opened to get their payload', () => {
-    fc.assert(
+  test('can be opened to get their payload', async () => {
+    await fc.assert(
       fc.property(anyBytes, anyBytes, (key, payload) => {
         expect.equal([...verifiedPayload(key, withChecksum(key, payload))], [...payload])
       })
@@ -179,8 +179,8 @@ suite('records with a checksum', ({ test }) => {
     }
   })
 
-  test('reveal a record under a wrong key', () => {
-    fc.assert(
+  test('reveal a record under a wrong key', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 12 }),
         fc.uint8Array({ maxLength: 12 }),
@@ -229,8 +229,8 @@ suite('value records', ({ test }) => {
     )
   })
 
-  test('return value and revision, without copying the value', () => {
-    fc.assert(
+  test('return value and revision, without copying the value', async () => {
+    await fc.assert(
       fc.property(anyBytes, fc.oneof(fc.nat(300), fc.maxSafeNat()), (value, revision) => {
         const record = encodeValueRecord(KEY, { value, revision: toRevision(revision) })
         const decoded = decodeValueRecord(KEY, record)
@@ -362,7 +362,7 @@ suite('meta records', ({ test }) => {
     }
   })
 
-  test('of a replica’s state are decoded again, whatever they contain', () => {
+  test('of a replica’s state are decoded again, whatever they contain', async () => {
     const none = { ...REPLICA_STATE, keyCount: 0 }
     expect.equal(
       decodeReplicaState(SYSTEM_PARTITION, encodeReplicaState(SYSTEM_PARTITION, { ...none, slice: undefined })),
@@ -373,7 +373,7 @@ suite('meta records', ({ test }) => {
     const recovering = { ...whole, skippedBuckets: [toBucket(0), toBucket(1023)] }
     expect.equal(decodeReplicaState(P3, encodeReplicaState(P3, recovering)), recovering)
     const anyCounts = fc.array(fc.oneof(fc.nat(300), fc.nat(2 ** 40)), { minLength: 1, maxLength: 64 })
-    fc.assert(
+    await fc.assert(
       fc.property(
         anyCounts,
         fc.nat(BUCKET_COUNT - 64),
@@ -482,8 +482,8 @@ suite('meta records', ({ test }) => {
     )
   })
 
-  test('of any bytes are decoded or rejected, without another error', () => {
-    fc.assert(
+  test('of any bytes are decoded or rejected, without another error', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (payload) => {
         for (const decode of [
           () => decodeNodeRecord(withChecksum(nodeKey(), payload)),

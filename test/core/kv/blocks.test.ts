@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { emptySlice, toBatchNumber, toBucket, toRevision } from '../../../src/base/index.js'
 import { KvState, recordText, WriteBuffer } from '../../../src/core/kv/index.js'
 import type { AppliedBlock, AppliedCommands, AppliedResult, KvWrite } from '../../../src/core/kv/index.js'
@@ -160,7 +160,7 @@ suite('a block', ({ test }) => {
     expect.equal([replica.diskReadCount, replica.writeBuffer.sizeBytes], [1, 0])
   })
 
-  test('does what single writes would, whatever is flushed in between', () => {
+  test('does what single writes would, whatever is flushed in between', async () => {
     const names = ['a', 'b', 'c', '\xffd']
     const keys = fc.tuple(
       fc.constantFrom(...names),
@@ -176,7 +176,7 @@ suite('a block', ({ test }) => {
       return { op: 'transaction', transaction: { database, checks: [], operations: [operation], onFailure: 'abort' } }
     }
     const entries = fc.array(fc.tuple(fc.array(commands, { maxLength: 3 }), fc.nat(7)), { minLength: 12 })
-    fc.assert(
+    await fc.assert(
       fc.property(entries, (steps) => {
         const [replica, model] = [new BlockTestReplica(), new BlockTestReplica()]
         let sequence = 0

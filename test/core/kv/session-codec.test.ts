@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { DecodeError, Writer } from '../../../src/base/index.js'
 import { SEQUENCE_MAX, SESSION_LIMITS, decodeSession, encodeSession, type Session } from '../../../src/core/kv/index.js'
 import { expect, suite } from '../../harness.js'
@@ -53,7 +53,7 @@ suite('session records', ({ test }) => {
     expect.is(encodeSession(partition.state.session(PEER)!).toString('hex'), HEAD + '01')
   })
 
-  test('are decoded again, for any results', () => {
+  test('are decoded again, for any results', async () => {
     const results = fc.uniqueArray(
       fc.tuple(
         fc.oneof(fc.integer({ min: 100, max: 200 }), fc.integer({ min: 100, max: SEQUENCE_MAX })),
@@ -62,7 +62,7 @@ suite('session records', ({ test }) => {
       ),
       { selector: ([sequence]) => sequence, maxLength: 40 }
     )
-    fc.assert(
+    await fc.assert(
       fc.property(results, (unsorted) => {
         const sorted = unsorted.sort(([left], [right]) => left - right)
         const session = decodeSession(PEER, payload({ floor: 100 }))
@@ -124,13 +124,13 @@ suite('session records', ({ test }) => {
       )
   })
 
-  test('of any bytes are rejected, or decoded to a session that is the same after encoding and decoding', () => {
+  test('of any bytes are rejected, or decoded to a session that is the same after encoding and decoding', async () => {
     const columns = fc.record({
       runs: fc.array(fc.nat(30), { maxLength: 4 }),
       sequences: fc.array(fc.nat(9), { maxLength: 6 }),
       revisions: fc.array(fc.nat(9), { maxLength: 6 })
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 40 }), columns.map(payload)), (bytes) => {
         let session: Session
         try {

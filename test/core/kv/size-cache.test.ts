@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { keyText, toBucket, toRevision } from '../../../src/base/index.js'
 import { WriteBuffer } from '../../../src/core/kv/index.js'
 import type { UnflushedWrite, ValueReader } from '../../../src/core/kv/index.js'
@@ -11,14 +11,14 @@ const SEED = 20261228
 const BUCKETS = { first: toBucket(0), last: toBucket(0) }
 
 suite('the cache of sizes', ({ test }) => {
-  test('knows the last size of a key or none, within its memory', () => {
+  test('knows the last size of a key or none, within its memory', async () => {
     // The keys 'declinate' and 'macallums' have the same FNV-1a hash.
     const names = fc.oneof(fc.nat(300).map(String), fc.constantFrom('declinate', 'macallums', 'k'.repeat(1000)))
     const puts = fc.array(fc.tuple(names, fc.option(fc.nat(2 ** 20), { nil: undefined })), {
       minLength: 400,
       maxLength: 600
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(0, 40, 400, 5000), puts, (bytesMax, steps) => {
         const [cache, sizes] = [new SizeCache(bytesMax), new Map<string, number | undefined>()]
         for (const [name, size] of steps) {
@@ -76,7 +76,7 @@ suite('the cache of sizes', ({ test }) => {
     expect.equal([state.keyCount, state.counts.sizeBytes], [1, 2])
   })
 
-  test('makes no difference to what an entry does', () => {
+  test('makes no difference to what an entry does', async () => {
     const writes = fc
       .tuple(fc.nat(9), fc.constantFrom('a', 'b', 'c').map(key), fc.string().map(key))
       .map(([kind, name, value]): LoggedWrite => {
@@ -93,7 +93,7 @@ suite('the cache of sizes', ({ test }) => {
           }
         }
       })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.array(writes, { maxLength: 3 }), { minLength: 20 }), (entries) => {
         const [reading, knowing, writeBuffer] = [stateOf(), stateOf(), new WriteBuffer(10_000)]
         const read: ValueReader = (_bucket, record, text) => writeBuffer.get(toBucket(0), record, text)?.value

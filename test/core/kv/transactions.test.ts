@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Change, Check, CommandEntry, LoggedWrite, Operation, Transaction } from '../../../protocols/kv/index.js'
 import { BUCKET_COUNT, emptySlice, toBucket, toEpoch, toRevision } from '../../../src/base/index.js'
 import type { Bucket } from '../../../src/base/index.js'
@@ -487,11 +487,11 @@ suite('databases', ({ test }) => {
     expect.equal([store.records.size, store.state.counts.clearedCount], [3, 0])
   })
 
-  test('record keys keep the order of any keys, and can be read back', () => {
+  test('record keys keep the order of any keys, and can be read back', async () => {
     const anyKey = fc
       .uint8Array({ minLength: 1, maxLength: 3 })
       .map((bytes) => Buffer.from(bytes.map((byte) => [0, 1, 2, 0xfe, 0xff][byte % 5]!)))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(1), fc.nat(1), anyKey, anyKey, (database, generation, left, right) => {
         const record = valueRecordKey(database, generation, left)
         const { from: first, to } = generationRange(database, generation)
@@ -503,14 +503,14 @@ suite('databases', ({ test }) => {
     )
   })
 
-  test('the counts equal what the records hold, whatever is written, cleared, removed, split and merged', () => {
+  test('the counts equal what the records hold, whatever is written, cleared, removed, split and merged', async () => {
     const step = fc.record({
       what: fc.nat(9),
       database: fc.nat(3),
       name: fc.constantFrom('a', 'bb', 'x', 'xyz'),
       size: fc.nat(5)
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 30, maxLength: 60 }), (steps) => {
         const store = new InMemoryPartition()
         for (const [timeMs, { what, database, name, size }] of steps.entries()) {

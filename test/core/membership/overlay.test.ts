@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Prng } from '../../../src/base/index.js'
 import type { PeerId } from '../../../src/base/index.js'
 import { NEIGHBOURS_MAX } from '../../../src/core/membership/index.js'
@@ -120,10 +120,10 @@ suite("membership: the overlay's rings", ({ test }) => {
 })
 
 suite('membership: mesh or overlay', ({ test }) => {
-  test('after any joins and leaves the overlay is the same as a newly built one: on above the limit, off below nine tenths of it', () => {
+  test('after any joins and leaves the overlay is the same as a newly built one: on above the limit, off below nine tenths of it', async () => {
     const own = peerOf(1)
     const others = peersOf(60, 2)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.nat(others.length - 1), { minLength: 40, maxLength: 160 }), (choices) => {
         const kept = new OverlayFixture(own, 30)
         let isOn = false

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { balance, nextMoves } from '../../../src/core/placement/index.js'
 import type { Move, MovesInput } from '../../../src/core/placement/index.js'
 import { expect, suite } from '../../harness.js'
@@ -69,14 +69,14 @@ class MoveSimulator {
 }
 
 suite('moves', ({ test }) => {
-  test('lead to a balanced placement within both limits, and move no more replicas than a single step would', () => {
+  test('lead to a balanced placement within both limits, and move no more replicas than a single step would', async () => {
     let [atOnce, onTheWay] = [0, 0]
     const throttle = fc.record({
       movesMax: fc.integer({ min: 1, max: 5 }),
       perMemberMax: fc.integer({ min: 1, max: 3 }),
       knowsArrivals: fc.boolean()
     })
-    fc.assert(
+    await fc.assert(
       fc.property(
         anyCase({ partitionsMax: 24, membersMax: 8 }),
         throttle,
@@ -100,8 +100,8 @@ suite('moves', ({ test }) => {
     expect.ok(onTheWay <= atOnce * 1.1, `${onTheWay} first places changed in steps, ${atOnce} in a single one`)
   })
 
-  test('are the complete difference if there are no limits', () => {
-    fc.assert(
+  test('are the complete difference if there are no limits', async () => {
+    await fc.assert(
       fc.property(anyCase({ partitionsMax: 24, membersMax: 8 }), (input) => {
         const target = balance(input)
         const groups = [input.members]

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { balance } from '../../../src/core/placement/index.js'
 import { expect, suite } from '../../harness.js'
 import { slowness } from '../../slowness.js'
@@ -34,8 +34,8 @@ function growAndShrink(partitionCount: number, step: (input: Case, to: Placement
 }
 
 suite('an optimal balance', ({ test }) => {
-  test('gives every partition its replicas, on different existing members', () => {
-    fc.assert(
+  test('gives every partition its replicas, on different existing members', async () => {
+    await fc.assert(
       fc.property(any, (input) => {
         const placement = balance(input)
         expect.is(placement.length, input.partitions.length)
@@ -49,8 +49,8 @@ suite('an optimal balance', ({ test }) => {
     )
   })
 
-  test('gives all members the same number of replicas and of preferred masters, with a difference of at most one', () => {
-    fc.assert(
+  test('gives all members the same number of replicas and of preferred masters, with a difference of at most one', async () => {
+    await fc.assert(
       fc.property(any, (input) => {
         const placement = balance(input)
         expect.ok(spread(loads(input.members, placement)) <= 1, 'replicas')
@@ -60,8 +60,8 @@ suite('an optimal balance', ({ test }) => {
     )
   })
 
-  test('changes nothing if the placement is balanced', () => {
-    fc.assert(
+  test('changes nothing if the placement is balanced', async () => {
+    await fc.assert(
       fc.property(any, (input) => {
         const placement = balance(input)
         expect.equal(balance({ ...input, partitions: placement }), placement)
@@ -70,8 +70,8 @@ suite('an optimal balance', ({ test }) => {
     )
   })
 
-  test('changes the order of a set only in its first position, and adds new replicas at the end', () => {
-    fc.assert(
+  test('changes the order of a set only in its first position, and adds new replicas at the end', async () => {
+    await fc.assert(
       fc.property(any, (input) => {
         balance(input).forEach((to, partition) => {
           const from = input.partitions[partition] ?? []
@@ -84,8 +84,8 @@ suite('an optimal balance', ({ test }) => {
     )
   })
 
-  test('moves no more replicas than necessary', () => {
-    fc.assert(
+  test('moves no more replicas than necessary', async () => {
+    await fc.assert(
       fc.property(any, (input) => {
         const given = balance(input)
         expect.not(
@@ -102,8 +102,8 @@ suite('an optimal balance', ({ test }) => {
     )
   })
 
-  test('changes no more preferred masters than the chosen sets require', () => {
-    fc.assert(
+  test('changes no more preferred masters than the chosen sets require', async () => {
+    await fc.assert(
       fc.property(any, (input) => {
         const sets = balance(input)
         const free = input.partitions.map((set) => set.slice(0, 1))
@@ -115,9 +115,9 @@ suite('an optimal balance', ({ test }) => {
     )
   })
 
-  test('agrees with a search of all placements: always in the number of moves, nearly always in changed preferred masters', () => {
+  test('agrees with a search of all placements: always in the number of moves, nearly always in changed preferred masters', async () => {
     let [seen, worse] = [0, 0]
-    fc.assert(
+    await fc.assert(
       fc.property(anyCase({ partitionsMax: 4, membersMax: 4 }), (input) => {
         const placement = balance(input)
         const best = bruteForceOptimum(input)
@@ -173,8 +173,8 @@ suite('an optimal balance', ({ test }) => {
     )
   })
 
-  test('is not attempted while a member may receive no replicas: only missing replicas are replaced', () => {
-    fc.assert(
+  test('is not attempted while a member may receive no replicas: only missing replicas are replaced', async () => {
+    await fc.assert(
       fc.property(any, fc.nat(), (input, draw) => {
         const away = input.members[draw % input.members.length]
         const receivers = input.members.filter((member) => member !== away)

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { BUCKET_COUNT, isPartitionCount, toBucket, toPartitionId } from '../../../src/base/index.js'
 import { bucketOf, bucketRange, partitionOf, placeGroups, slotOf } from '../../../src/core/placement/index.js'
 import { expect, suite } from '../../harness.js'
@@ -90,9 +90,9 @@ suite('buckets', ({ test }) => {
     })
   }
 
-  test('of keys with the same tag are the same, whatever surrounds the tag', () => {
+  test('of keys with the same tag are the same, whatever surrounds the tag', async () => {
     const plain = fc.string({ maxLength: 20 }).map((value) => value.replaceAll(/[{}]/g, ''))
-    fc.assert(
+    await fc.assert(
       fc.property(
         plain,
         plain.filter((value) => value.length > 0),
@@ -120,8 +120,8 @@ suite('buckets', ({ test }) => {
       }
     })
 
-  test('are all reached by a short counter after any stem, as the temporary keys of imports need', () => {
-    fc.assert(
+  test('are all reached by a short counter after any stem, as the temporary keys of imports need', async () => {
+    await fc.assert(
       fc.property(fc.stringMatching(/^[a-z0-9:-]{0,40}$/), (stem) => {
         const reached = new Set(Array.from({ length: 50_000 }, (_, i) => bucketOf(key(stem + i))))
         expect.is(reached.size, BUCKET_COUNT)
@@ -159,8 +159,8 @@ suite('partitions', ({ test }) => {
     }
   })
 
-  test('are divided exactly in two if their number doubles', () => {
-    fc.assert(
+  test('are divided exactly in two if their number doubles', async () => {
+    await fc.assert(
       fc.property(anyBucket, fc.integer({ min: 0, max: 9 }), (bucket, bits) => {
         const parent = partitionOf(bucket, 2 ** bits)
         const child = partitionOf(bucket, 2 ** (bits + 1))
@@ -175,8 +175,8 @@ suite('partitions', ({ test }) => {
     )
   })
 
-  test('are the top bits of the slot', () => {
-    fc.assert(
+  test('are the top bits of the slot', async () => {
+    await fc.assert(
       fc.property(
         fc.string({ minLength: 1 }).filter((value) => !value.includes('{')),
         fc.integer({ min: 1, max: 10 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { BalanceInput } from '../../../src/core/placement/index.js'
 
 export type Placement = ReadonlyArray<readonly number[]>

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { autoPartitionCount } from '../../../src/core/cluster-map/index.js'
 import { balance, findGroups, formGroups, nextMoves, placeInGroups } from '../../../src/core/placement/index.js'
 import { pairsInZones } from '../../../src/core/placement/zones.js'
@@ -113,8 +113,8 @@ suite('replica groups', ({ test }) => {
     for (const { from, to } of moves) expect.ok(from.includes(12) && movedCount([from], [to]) === 1, to.join())
   })
 
-  test('are disjoint, contain every replica set, and spread each over the zones as well as without groups', () => {
-    fc.assert(
+  test('are disjoint, contain every replica set, and spread each over the zones as well as without groups', async () => {
+    await fc.assert(
       fc.property(anyZonedCase, (input) => {
         const groups = formGroups(input)
         expect.equal(textOf([groups.flat()]), textOf([input.members]))
@@ -132,8 +132,8 @@ suite('replica groups', ({ test }) => {
     )
   })
 
-  test('are reached in steps from any placement, and a new coordinator then moves nothing', () => {
-    fc.assert(
+  test('are reached in steps from any placement, and a new coordinator then moves nothing', async () => {
+    await fc.assert(
       fc.property(anyZonedCase, fc.integer({ min: 1, max: 5 }), (input, movesMax) => {
         const { partitions } = settle(input, movesMax)
         // A member without replicas cannot be found in its group, and may get some in another.

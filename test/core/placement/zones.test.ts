@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { balance, chooseVoters, nextMoves } from '../../../src/core/placement/index.js'
 import type { VotersInput } from '../../../src/core/placement/index.js'
 import { expect, suite } from '../../harness.js'
@@ -66,8 +66,8 @@ const LARGE = zonedCase({ partitionsMax: 40, membersMax: 9 })
 const RUNS = { numRuns: Number(process.env['ZONE_RUNS'] ?? 100) }
 
 suite('a placement in zones', ({ test }) => {
-  test('is spread evenly, then has the most equal counts, then the fewest moves, of all that there are', () => {
-    fc.assert(
+  test('is spread evenly, then has the most equal counts, then the fewest moves, of all that there are', async () => {
+    await fc.assert(
       fc.property(SMALL, (input) => {
         const sets = evenSets(input)
         fc.pre(sets.length ** input.partitions.length <= 5000)
@@ -88,8 +88,8 @@ suite('a placement in zones', ({ test }) => {
     )
   })
 
-  test('has masters in the preferred zone, then in the most equal numbers, then with the fewest changes', () => {
-    fc.assert(
+  test('has masters in the preferred zone, then in the most equal numbers, then with the fewest changes', async () => {
+    await fc.assert(
       fc.property(zonedCase({ partitionsMax: 6, membersMax: 8 }), (input) => {
         const placement = balance(input)
         const choices = placement.map((set) => {
@@ -108,8 +108,8 @@ suite('a placement in zones', ({ test }) => {
     )
   })
 
-  test('is reached step by step with as many moves as at once, and then stays', () => {
-    fc.assert(
+  test('is reached step by step with as many moves as at once, and then stays', async () => {
+    await fc.assert(
       fc.property(LARGE, (input) => {
         const partitions = [...input.partitions]
         let moved = 0
@@ -138,8 +138,8 @@ suite('a placement in zones', ({ test }) => {
     )
   })
 
-  test('is the same as without zones if all members share one, or none do', () => {
-    fc.assert(
+  test('is the same as without zones if all members share one, or none do', async () => {
+    await fc.assert(
       fc.property(anyCase({ partitionsMax: 20, membersMax: 9 }), fc.boolean(), (input, repairsOnly) => {
         for (const zoneOf of [() => 'a', String])
           expect.equal(balance({ ...input, repairsOnly, zoneOf }), balance({ ...input, repairsOnly }))
@@ -148,8 +148,8 @@ suite('a placement in zones', ({ test }) => {
     )
   })
 
-  test('is repaired as evenly as the members that can be reached allow', () => {
-    fc.assert(
+  test('is repaired as evenly as the members that can be reached allow', async () => {
+    await fc.assert(
       fc.property(LARGE, (input) => {
         const receivers = input.members.slice(1)
         balance({ ...input, receivers }).forEach((set) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { AssertionError, DecodeError, Prng, toEpoch, toLogIndex, toRevision, toTerm } from '../../../src/base/index.js'
 import type { MemberId, PartitionId, PeerId } from '../../../src/base/index.js'
 import { applyMapCommand } from '../../../src/core/cluster-map/index.js'
@@ -126,29 +126,32 @@ class ByzantineMember {
     return (typeof real === 'number' && this.#random.chance(1, 3) ? real + 1 : real) as Value
   }
 
-  #sample<Value>(arbitrary: fc.Arbitrary<Value>): Value {
-    return this.#imitate(
-      fc.sample(arbitrary.filter(isHarmless), { seed: this.#random.below(2 ** 31), numRuns: 1 })[0] as Value
-    )
+  async #generate<Value>(arbitrary: fc.Arbitrary<Value>): Promise<Value> {
+    const [value] = await fc.sample(arbitrary, { seed: this.#random.below(2 ** 31), numRuns: 1 })
+    return value as Value
   }
 
-  #payload(kind: EntryKind): Uint8Array {
+  async #sample<Value>(arbitrary: fc.Arbitrary<Value>): Promise<Value> {
+    return this.#imitate(await this.#generate(arbitrary.filter(isHarmless)))
+  }
+
+  async #payload(kind: EntryKind): Promise<Uint8Array> {
     switch (kind) {
       case 'noop':
         return new Uint8Array(0)
       case 'commands':
-        return encodeOriginCommands(this.#sample(originCommands))
+        return encodeOriginCommands(await this.#sample(originCommands))
       case 'map':
-        return encodeMapCommand(this.#sample(mapCommand))
+        return encodeMapCommand(await this.#sample(mapCommand))
       case 'configuration':
-        return encodeConfiguration(this.#sample(configuration))
+        return encodeConfiguration(await this.#sample(configuration))
       case 'slice':
-        return encodeSliceCommand(this.#sample(sliceCommand))
+        return encodeSliceCommand(await this.#sample(sliceCommand))
     }
   }
 
   /** Builds a forged append that either extends the victim's log or conflicts with its last entries. */
-  #append(): Append {
+  async #append(): Promise<Append> {
     const last = this.#appends.get(this.#pick(this.partitions))!
     const log = [{ index: last.prevIndex, term: last.prevTerm }, ...last.entries]
     const prev = this.#random.chance(1, 3) ? this.#pick(log) : log.at(-1)!
@@ -158,7 +161,7 @@ class ByzantineMember {
       const kind = this.#pick<EntryKind>(['noop', 'commands', 'map', 'configuration', 'slice', 'slice'])
       entries.push({
         kind,
-        payload: this.#payload(kind),
+        payload: await this.#payload(kind),
         index: toLogIndex(prev.index + entries.length + 1),
         term: toTerm(Math.max(1, this.#random.chance(1, 2) ? term : (entries.at(-1)?.term ?? prev.term)))
       })
@@ -177,7 +180,7 @@ class ByzantineMember {
   /**
    * Sends one forged message on a random channel. If the generated message happens to be malformed, nothing is sent.
    */
-  lie(): void {
+  async lie(): Promise<void> {
     const channel = this.#pick<Exclude<ChannelName, 'pubsub'> | 'append'>([
       'append',
       'append',
@@ -187,30 +190,30 @@ class ByzantineMember {
       'replication',
       'urgent'
     ])
-    this.#try(() => {
+    await this.#try(async () => {
       switch (channel) {
         case 'append':
-          return this.send('replication', encodeReplicationFrames([this.#append()]))
+          return this.send('replication', encodeReplicationFrames([await this.#append()]))
         case 'cluster':
           return this.send(
             channel,
-            encodeClusterFrames([this.#sample(clusterMessage.filter(({ kind }) => !POWERFUL.includes(kind)))])
+            encodeClusterFrames([await this.#sample(clusterMessage.filter(({ kind }) => !POWERFUL.includes(kind)))])
           )
         case 'values':
         case 'kv':
-          return this.send(channel, encodeKvFrames([this.#sample(kvMessage)]))
+          return this.send(channel, encodeKvFrames([await this.#sample(kvMessage)]))
         case 'membership':
-          return this.send(channel, encodeMembershipFrames([this.#sample(membershipMessage)]))
+          return this.send(channel, encodeMembershipFrames([await this.#sample(membershipMessage)]))
         case 'urgent':
         case 'replication':
-          return this.send(channel, encodeReplicationFrames([this.#sample(replicationMessage)]))
+          return this.send(channel, encodeReplicationFrames([await this.#sample(replicationMessage)]))
       }
     })
   }
 
-  #try(work: () => void): void {
+  async #try(work: () => Promise<void>): Promise<void> {
     try {
-      work()
+      await work()
     } catch (error) {
       if (!(error instanceof AssertionError) && !(error instanceof DecodeError)) throw error
     }
@@ -263,14 +266,14 @@ class ByzantineMember {
   }
 
   /** Sends a newer map with the same nodes: the present one after some changes, or a completely different one. */
-  sendMap(): void {
-    this.#try(() => {
+  async sendMap(): Promise<void> {
+    await this.#try(async () => {
       let map: ClusterMap = mapOn(this.#world, this.#victim)
       const peers = map.members.map(({ peer }): PeerId | undefined => peer)
       if (this.#random.chance(1, 2))
-        for (let count = 0; count < 20; count++) ({ map } = applyMapCommand(map, this.#sample(mapCommand)))
+        for (let count = 0; count < 20; count++) ({ map } = applyMapCommand(map, await this.#sample(mapCommand)))
       else {
-        const { admission: _, ...other } = fc.sample(clusterMap, { seed: this.#random.below(2 ** 31), numRuns: 1 })[0]!
+        const { admission: _, ...other } = await this.#generate(clusterMap)
         map = {
           ...other,
           clusterId: map.clusterId,
@@ -301,9 +304,9 @@ suite('a member that sends what no correct member sends', ({ test }) => {
       await world.run(1000)
       if (seed > 2) world.node('a').driver?.scale(8, { timeoutMs: 10_000 }, () => {})
       for (let count = 0; count < 300; count++) {
-        liar.lie()
+        await liar.lie()
         if (count % 30 === 0) liar.sendSnapshot()
-        if (count >= 250 && count % 10 === 0) liar.sendMap()
+        if (count >= 250 && count % 10 === 0) await liar.sendMap()
         await world.run(10)
       }
       await world.run(5000)

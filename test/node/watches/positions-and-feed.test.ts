@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { toBucket, toClusterId, toRevision } from '../../../src/base/index.js'
 import { HeadRevisionReader } from '../../../src/node/watches/head-revision-reader.js'
 import type { HeadResponse } from '../../../src/node/watches/head-revision-reader.js'
@@ -33,9 +33,9 @@ const scopeOf = (buckets: readonly number[]): BucketSet =>
 const word = fc.string({ unit: fc.constantFrom('a', 'b', '{', '}'), maxLength: 6 })
 
 suite('the positions of watches', ({ test }) => {
-  test('a position behaves like a list with a revision for each bucket', () => {
+  test('a position behaves like a list with a revision for each bucket', async () => {
     const steps = fc.array(fc.tuple(fc.boolean(), fc.nat(12), fc.nat(12), fc.integer({ min: -1, max: 3 })))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(fc.nat(12), { minLength: 1 }), steps, (chosen, steps) => {
         const scope = scopeOf(chosen)
         const position = new Position(scope)
@@ -65,9 +65,9 @@ suite('the positions of watches', ({ test }) => {
     )
   })
 
-  test('a position is read back as it was written, and is safe in a URL', () => {
+  test('a position is read back as it was written, and is safe in a URL', async () => {
     const buckets = fc.uniqueArray(fc.nat(1023), { minLength: 1, maxLength: 200, size: 'max' })
-    fc.assert(
+    await fc.assert(
       fc.property(buckets, fc.func(fc.oneof(fc.nat(1), fc.maxSafeNat())), (chosen, revisionOf) => {
         const scope = scopeOf(chosen)
         const text = encodePosition(new Position(scope, revisionOf), scope, timeline)
@@ -112,8 +112,8 @@ suite('the positions of watches', ({ test }) => {
 })
 
 suite('the targets of watches', ({ test }) => {
-  test('the index finds a watch once if any of its targets matches, and its keys lie in the buckets of its targets', () => {
-    fc.assert(
+  test('the index finds a watch once if any of its targets matches, and its keys lie in the buckets of its targets', async () => {
+    await fc.assert(
       fc.property(
         fc.array(word, { maxLength: 4 }),
         fc.array(word, { maxLength: 4 }),
@@ -140,13 +140,13 @@ suite('the targets of watches', ({ test }) => {
     )
   })
 
-  test('the index keeps databases apart, and finds the remaining watches whichever have ended', () => {
+  test('the index keeps databases apart, and finds the remaining watches whichever have ended', async () => {
     const short = fc.string({ unit: fc.constantFrom('a', 'b'), maxLength: 2 })
     const target = fc
       .tuple(fc.constantFrom(prefix, oneKey), short, fc.nat(1))
       .map(([make, key, database]) => make(key, database))
     const watch = fc.record({ given: fc.array(target, { minLength: 1, maxLength: 3 }), hasEnded: fc.boolean() })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(watch, { maxLength: 5 }), short, fc.nat(1), (watches, key, database) => {
         const items = watches.map((each, id) => ({ ...each, id, targets: distinctTargets(each.given) }))
         const index = new TargetIndex<(typeof items)[number]>()

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { MIB, toRevision } from '../../../src/base/index.js'
 import { type StoreCall, rejectCall } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
@@ -247,7 +247,7 @@ suite('the fast path responds like node:http', ({ test }) => {
   test('pipelined requests in chunks, the last of which may be corrupted', async () => {
     const mode = fc.constantFrom<FakeMode>({ kind: 'at-once' }, { kind: 'later' })
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.record({ mode, requests, boundaries, last: fc.oneof(plain, corrupted, offers, closingRequests, olds) }),
         async (said) => {
           await compare(said)

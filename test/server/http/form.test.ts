@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { formFields, parseForm } from '../../../src/server/http/request/form.js'
 import { RequestError } from '../../../src/server/http/request/request-error.js'
 import { expect, suite } from '../../harness.js'
@@ -38,13 +38,13 @@ function rejected(form: string | Buffer): { field: string; reason: string } {
 }
 
 suite('form parser', ({ test }) => {
-  test('any bytes are decoded as they were encoded', () => {
+  test('any bytes are decoded as they were encoded', async () => {
     const arbitrary = fc.tuple(
       fc.uint8Array({ maxLength: 80 }),
       fc.uint8Array({ maxLength: 400 }),
       fc.array(fc.nat(3), { minLength: 1, maxLength: 50 })
     )
-    fc.assert(
+    await fc.assert(
       fc.property(arbitrary, ([key, value, choices]) => {
         const choose = (at: number): number => choices[at % choices.length]!
         const form = Buffer.concat([
@@ -62,9 +62,9 @@ suite('form parser', ({ test }) => {
     )
   })
 
-  test('text encoded by URLSearchParams is decoded to the same text', () => {
+  test('text encoded by URLSearchParams is decoded to the same text', async () => {
     const text = fc.string({ unit: 'binary', maxLength: 60 }).filter((value) => value.isWellFormed())
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, (key, value) => {
         const values = parseForm(Buffer.from(new URLSearchParams({ key, value }).toString()), fields)
         if (values instanceof RequestError) throw new Error(JSON.stringify(values.detail))
@@ -77,7 +77,7 @@ suite('form parser', ({ test }) => {
     )
   })
 
-  test('every accepted form has the same meaning as in URLSearchParams, and hostile bytes never throw', () => {
+  test('every accepted form has the same meaning as in URLSearchParams, and hostile bytes never throw', async () => {
     const chunk = fc.constantFrom(
       'key',
       'value',
@@ -97,7 +97,7 @@ suite('form parser', ({ test }) => {
       ' ',
       'k%65y'
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(chunk, { maxLength: 12 }), (chunks) => {
         const form = chunks.join('')
         const values = parseForm(Buffer.from(form), fields)

@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { MIB } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
 import { RawHttpClient, errorOf, post, withFixture } from './fixture.js'
@@ -122,7 +122,7 @@ suite('a malformed request', ({ test }) => {
         )
       const arbitrary = fc.array(fc.oneof(mutilated, fc.uint8Array({ maxLength: 40 })), { minLength: 1, maxLength: 4 })
       await fc.assert(
-        fc.asyncProperty(arbitrary, async (chunks) => {
+        fc.property(arbitrary, async (chunks) => {
           const client = new RawHttpClient(port)
           client.send(...chunks)
           client.socket.end()

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { JsonWriter } from '../../../src/server/http/response/json-writer.js'
 import { expect, suite } from '../../harness.js'
 
@@ -13,8 +13,8 @@ const anyBytes = fc.oneof(
 )
 
 suite('the JSON writer', ({ test }) => {
-  test('writes any bytes as text if they are UTF-8, else as base64, however small its buffer began', () => {
-    fc.assert(
+  test('writes any bytes as text if they are UTF-8, else as base64, however small its buffer began', async () => {
+    await fc.assert(
       fc.property(
         anyBytes,
         anyBytes,

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { toRevision } from '../../../src/base/index.js'
 import { keyLines, keyPage } from '../../../src/server/http/store/scan-json.js'
 import type { ScannedKey } from '../../../src/ports/index.js'
@@ -30,8 +30,8 @@ const objectOf = ({ key, revision, value, expiresAtMs }: ScannedKey): object => 
 })
 
 suite('the keys of a scan as JSON', ({ test }) => {
-  test('are a line each in a stream', () => {
-    fc.assert(
+  test('are a line each in a stream', async () => {
+    await fc.assert(
       fc.property(fc.array(anyKey), (keys) => {
         expect.equal(
           keyLines(keys)
@@ -46,10 +46,10 @@ suite('the keys of a scan as JSON', ({ test }) => {
     )
   })
 
-  test('are a list in a page, before the count of examined keys and the cursor', () => {
+  test('are a list in a page, before the count of examined keys and the cursor', async () => {
     const optional = <Value>(value: fc.Arbitrary<Value>): fc.Arbitrary<Value | undefined> =>
       fc.option(value, { nil: undefined })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyKey), optional(fc.string()), optional(fc.nat()), (keys, cursor, scanned) => {
         expect.is(
           JSON.stringify(JSON.parse(keyPage(keys, cursor, scanned).toString())),

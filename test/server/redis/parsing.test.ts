@@ -1,5 +1,5 @@
 import { errorReply, NO_ARRAY, OK } from '../../../src/core/redis/index.js'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { VALUE_BYTES_MAX } from '../../../src/ports/index.js'
 import { addDecimals, parseDecimal } from '../../../src/core/redis/commands/decimal.js'
 import { compileGlob } from '../../../src/server/redis/commands/glob.js'
@@ -42,14 +42,14 @@ function read(
 const chunkSizes = fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1 })
 
 suite('the reader of commands', ({ test }) => {
-  test('finds the commands that were sent, however the input is divided', () => {
+  test('finds the commands that were sent, however the input is divided', async () => {
     const array = fc
       .array(textOf(['a', '\r', '\n', '$', '*', '\0', '\xff'], 20), { minLength: 1, maxLength: 12 })
       .map((words) => ({ words, input: encodeCommands(words) }))
     const inline = fc
       .array(fc.stringMatching(/^[a-c\d]{1,6}$/), { minLength: 1 })
       .map((words) => ({ words, input: bytes(`\r\n ${words.join('  ')}\r\n*0\r\n`) }))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(array, inline)), chunkSizes, (commands, sizes) => {
         expect.equal(
           read(Buffer.concat(commands.map(({ input }) => input)), sizes),
@@ -60,7 +60,7 @@ suite('the reader of commands', ({ test }) => {
     )
   })
 
-  test('finds the same in any bytes, however they are divided', () => {
+  test('finds the same in any bytes, however they are divided', async () => {
     const part = fc.constantFrom(
       '*1\r\n',
       '*2\r\n',
@@ -83,7 +83,7 @@ suite('the reader of commands', ({ test }) => {
       '\x16',
       '*1\r\n$1\r\na\r\n'
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part, { maxLength: 12 }), chunkSizes, (parts, sizes) => {
         const input = bytes(`${parts.join('')}\r\n\r\n`)
         expect.equal(read(input, sizes), read(input))
@@ -241,8 +241,8 @@ suite('patterns', ({ test }) => {
     }
   })
 
-  test('match what the regular expression of the same meaning does', () => {
-    fc.assert(
+  test('match what the regular expression of the same meaning does', async () => {
+    await fc.assert(
       fc.property(textOf(['a', 'b', '*', '*', '?', '[ab]', '[^a]'], 6), textOf(['a', 'b', 'c'], 7), (pattern, key) => {
         const glob = compileGlob(bytes(pattern))
         const matches = new RegExp(`^${pattern.replaceAll('?', '.').replaceAll('*', '.*')}$`).test(key)
@@ -301,9 +301,9 @@ suite('decimals', ({ test }) => {
       expect.is(sum('1', text), 'no number', text)
   })
 
-  test('add up as the integers of their thousandths do', () => {
+  test('add up as the integers of their thousandths do', async () => {
     const thousandths = fc.integer({ min: -1e9, max: 1e9 })
-    fc.assert(
+    await fc.assert(
       fc.property(thousandths, thousandths, (a, b) => {
         expect.is(sum(`${a}e-3`, (b / 1000).toFixed(3)), String((a + b) / 1000))
       }),
