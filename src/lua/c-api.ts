@@ -15,8 +15,8 @@ export interface CApi {
   readonly __indirect_function_table: WebAssembly.Table
   emscripten_stack_init(): void
   __wasm_call_ctors(): void
-  stackSave(): Pointer
-  stackRestore(top: Pointer): void
+  emscripten_stack_get_current(): Pointer
+  _emscripten_stack_restore(top: Pointer): void
   setThrew(threw: number, value: number): void
   malloc(bytes: number): Pointer
   free(block: Pointer): void

@@ -1,7 +1,7 @@
 /**
  * Instruments a WebAssembly module to count its steps, so that any of its code can be stopped
- * (https://webassembly.github.io/spec/core/binary/). Only the instructions of WebAssembly 1.0 are supported; a module
- * with others is rejected.
+ * (https://webassembly.github.io/spec/core/binary/). It supports WebAssembly 1.0, saturating conversions,
+ * `memory.copy` and `memory.fill`. A module with other instructions is rejected.
  */
 
 const SECTION = { import: 2, global: 6, code: 10 } as const
@@ -17,10 +17,16 @@ const OP = {
   i32Const: 0x41,
   f32Const: 0x43,
   f64Const: 0x44,
-  i32Eqz: 0x45,
+  i32LeS: 0x4c,
   i32Sub: 0x6b,
-  last: 0xc4
+  i32ShrU: 0x76,
+  last: 0xc4,
+  prefix: 0xfc
 } as const
+/** The instructions after `OP.prefix`, as `readInstruction` returns them. */
+const PREFIXED = { first: 0xfc00, lastConversion: 0xfc07, memoryCopy: 0xfc0a, memoryFill: 0xfc0b } as const
+/** Copying or filling 2 to the power of this many bytes counts as one step. */
+const BYTES_PER_STEP_LOG2 = 3
 const HEADER_BYTES = 8
 const [I32, NO_RESULT, MUTABLE] = [0x7f, 0x40, 1]
 
@@ -66,9 +72,10 @@ const leb = (number: number): number[] => (number < 0x80 ? [number] : [0x80 | (n
 const sized = (bytes: Buffer): Buffer => Buffer.concat([Buffer.from(leb(bytes.length)), bytes])
 
 /**
- * Instruments a WebAssembly module to count down one step per function call and loop iteration. At zero, the module
- * calls `refill`.
- * @param refill the name of a function that the module imports. It returns the next number of steps, or throws
+ * Instruments a WebAssembly module to count down one step per function call, loop iteration, and 8 bytes that are copied
+ * or filled. At zero or below, the module calls `refill`.
+ * @param refill the name of a function that the module imports. It gets the counter, and returns the next number of
+ * steps, or throws
  */
 export function addMetering(module: Buffer, refill: string): Buffer {
   const parts = [module.subarray(0, HEADER_BYTES)]
@@ -81,9 +88,9 @@ export function addMetering(module: Buffer, refill: string): Buffer {
     if (id === SECTION.global) {
       counter = reader.number()
       const added = Buffer.from([I32, MUTABLE, OP.i32Const, 1, OP.end])
-      content = Buffer.concat([Buffer.from(leb(counter + 1)), reader.rest(), added])
+      content = Buffer.concat([Buffer.from(leb(counter + 2)), reader.rest(), added, added]) // and one for `bytesCode`
     }
-    if (id === SECTION.code) content = instrumentCode(reader, stepCode(counter, refillIndex))
+    if (id === SECTION.code) content = instrumentCode(reader, stepCode(counter, refillIndex), bytesCode(counter))
     parts.push(Buffer.from([id]), sized(content))
   }
   return Buffer.concat(parts)
@@ -99,23 +106,37 @@ function importedNames(reader: WasmReader): string[] {
   })
 }
 
-/** The WebAssembly bytecode for `if (--counter === 0) counter = refill()`. */
+/** The WebAssembly bytecode for `if (--counter <= 0) counter = refill(counter)`. */
 function stepCode(counter: number, refill: number): Buffer {
   const get = [OP.globalGet, ...leb(counter)]
   const set = [OP.globalSet, ...leb(counter)]
   const decrement = [...get, OP.i32Const, 1, OP.i32Sub, ...set]
-  return Buffer.from([...decrement, ...get, OP.i32Eqz, OP.if, NO_RESULT, OP.call, ...leb(refill), ...set, OP.end])
+  const isUsedUp = [...get, OP.i32Const, 0, OP.i32LeS]
+  return Buffer.from([...decrement, ...isUsedUp, OP.if, NO_RESULT, ...get, OP.call, ...leb(refill), ...set, OP.end])
 }
 
-function instrumentCode(functions: WasmReader, step: Buffer): Buffer {
+/** The WebAssembly bytecode for `counter -= length >>> 3`. The length is on top of the stack, and stays there. */
+function bytesCode(counter: number): Buffer {
+  const length = [OP.globalGet, ...leb(counter + 1)]
+  const steps = [...length, OP.i32Const, BYTES_PER_STEP_LOG2, OP.i32ShrU]
+  const subtract = [OP.globalGet, ...leb(counter), ...steps, OP.i32Sub, OP.globalSet, ...leb(counter)]
+  return Buffer.from([OP.globalSet, ...leb(counter + 1), ...subtract, ...length])
+}
+
+function instrumentCode(functions: WasmReader, step: Buffer, countBytes: Buffer): Buffer {
   const bodies: Buffer[] = [Buffer.from(leb(functions.number()))]
   while (!functions.isDone) {
     const body = new WasmReader(functions.sized())
     for (let numbers = 2 * body.number(); numbers > 0; numbers--) body.number() // skips the local declarations
     const parts = [body.bytes.subarray(0, body.at), step]
     let copied = body.at
-    while (!body.isDone)
-      if (readInstruction(body) === OP.loop) parts.push(body.bytes.subarray(copied, (copied = body.at)), step)
+    while (!body.isDone) {
+      const start = body.at
+      const op = readInstruction(body)
+      if (op === OP.loop) parts.push(body.bytes.subarray(copied, (copied = body.at)), step)
+      else if (op === PREFIXED.memoryCopy || op === PREFIXED.memoryFill)
+        parts.push(body.bytes.subarray(copied, (copied = start)), countBytes)
+    }
     bodies.push(sized(Buffer.concat([...parts, body.bytes.subarray(copied)])))
   }
   return Buffer.concat(bodies)
@@ -123,9 +144,19 @@ function instrumentCode(functions: WasmReader, step: Buffer): Buffer {
 
 function readInstruction(reader: WasmReader): number {
   const op = reader.byte()
+  if (op === OP.prefix) return readPrefixedInstruction(reader)
   if (op > OP.last) throw new Error(`unknown instruction ${op}`)
   if (op === OP.f32Const || op === OP.f64Const) reader.at += op === OP.f32Const ? 4 : 8
   else for (let left = op === OP.brTable ? reader.number() + 1 : operandCount(op); left > 0; left--) reader.number()
+  return op
+}
+
+function readPrefixedInstruction(reader: WasmReader): number {
+  const op = PREFIXED.first + reader.number()
+  // The operands are indexes of memories.
+  if (op === PREFIXED.memoryCopy) reader.at += 2
+  else if (op === PREFIXED.memoryFill) reader.at += 1
+  else if (op > PREFIXED.lastConversion) throw new Error(`unknown instruction ${op}`)
   return op
 }
 

@@ -21,10 +21,10 @@ const SCRATCH_BYTES = 16_384
 const STRING_CACHE = { slotCount: 2048, bytesMax: 64 } as const
 
 /**
- * The WebAssembly import that metered code calls when its step counter reaches 0, to refill the counter. An existing
+ * The WebAssembly import that metered code calls when its step counter is used up, to refill the counter. An existing
  * import is reused for this: it has the right signature, and only Lua's `os` library would call it.
  */
-const REFILL = '_emscripten_get_now_is_monotonic'
+const REFILL = '_emscripten_system'
 /**
  * A module, in hex, that wraps a JavaScript function as a WebAssembly function, the only kind that a function table
  * accepts: `(module (func (export "f") (import "e" "f") (param i32) (result i32)))`.
@@ -91,15 +91,11 @@ export class LuaWasmInstance {
 
   #imports(): Record<string, CFunction | ((...args: number[]) => void)> {
     return {
-      [REFILL]: () => {
-        this.spend(SLICE.work)
+      [REFILL]: (counter: number) => {
+        this.spend(SLICE.work * (1 + Math.max(0, -counter) / SLICE.steps))
         return SLICE.steps
       },
       environ_sizes_get: () => 1, // an error: there is no environment
-      emscripten_memcpy_js: (to: Pointer, from: Pointer, bytes: number) => {
-        this.spend(COST.value + COST.copiedByte * (bytes >>> 0))
-        this.#heap.copyWithin(to, from, from + bytes)
-      },
       emscripten_resize_heap: (bytes: number) => {
         this.#grow(bytes >>> 0)
         return 1
@@ -110,13 +106,13 @@ export class LuaWasmInstance {
       },
       // Emscripten's hook for the call after a `setjmp`: runs a protected Lua call, and catches its `longjmp`.
       invoke_vii: (code: Pointer, first: number, second: number) => {
-        const top = this.c.stackSave()
+        const top = this.c.emscripten_stack_get_current()
         this.protectedDepth++
         try {
           this.functionAt(code)(first, second)
         } catch (error) {
           if (error !== LONG_JUMP) throw error
-          this.c.stackRestore(top)
+          this.c._emscripten_stack_restore(top)
           this.c.setThrew(1, 0)
         }
         this.protectedDepth--

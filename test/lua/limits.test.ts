@@ -19,6 +19,7 @@ suite('the limits of a Lua script', ({ test }) => {
       `coroutine.resume(coroutine.create(function() ${LOOP} end))`,
       "pcall(string.find, ('a'):rep(4000), '.-b')",
       "pcall(string.rep, '', 1e7)",
+      "local s = 'x' for _ = 1, 19 do s = s .. s end for i = 1, 200 do local _ = i .. s end",
       'local t = {} for i = 1, 5e4 do t[i] = -i end pcall(table.sort, t)',
       "local t = {('x'):rep(1e5)} for _ = 1, 500 do t = {1, t} end pcall(cjson.encode, t)",
       "return {ok = ('x'):rep(400):rep(300)}",
