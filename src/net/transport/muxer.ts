@@ -6,9 +6,8 @@ import { copyUnpooled } from './frame-decoder.js'
 import type * as Packages from './libp2p-packages.js'
 import { inMicrotask } from './microtask.js'
 import { StreamReceiveLimiter } from './service-streams.js'
-import { WindowUpdateBatcher } from './window-update-batcher.js'
 import { WrappedConnection } from './wrapped-connection.js'
-import { decodeHeader, encodeHeader, FLAG, FrameParser, HEADER_BYTES, TYPE, WINDOW_BYTES_MAX } from './yamux-frames.js'
+import { encodeHeader, FLAG, FrameParser, TYPE, WINDOW_BYTES_MAX } from './yamux-frames.js'
 import type { Header } from './yamux-frames.js'
 
 /**
@@ -35,7 +34,7 @@ export const COALESCED_BYTES_MAX = 192 * 1024
 const COPIED_BYTES_MAX = 32 * 1024
 /**
  * A connection is reset if this many frames are sent while its write buffer is full. Stream data obeys back-pressure,
- * but responses to pings and to new streams do not, and would pile up for a peer that never reads.
+ * but window updates and responses to pings and to new streams do not, and would pile up for a peer that never reads.
  */
 export const FRAMES_WHILE_FULL_MAX = 4096
 /**
@@ -86,7 +85,6 @@ export function muxer({ yamux }: Pick<typeof Packages, 'yamux'>): () => StreamMu
  */
 class MuxedConnection extends WrappedConnection {
   readonly muxer: StreamMuxer
-  readonly #updates = new WindowUpdateBatcher()
   #isFlushRequested = false
   #framesWhileFull = 0
   /** The receive limit of each stream, by stream id. */
@@ -127,12 +125,7 @@ class MuxedConnection extends WrappedConnection {
   /** Takes one complete frame from yamux. Never throws, because yamux also sends from callbacks that catch nothing. */
   override send(frame: Parameters<MessageStream['send']>[0]): boolean {
     if (this.writeStatus !== 'writable') return true
-    const header = frame.byteLength === HEADER_BYTES ? decodeHeader(frame.subarray()) : undefined
-    if (header?.type === TYPE.windowUpdate && header.flags === FLAG.none) {
-      if (!this.#updates.add(header.streamId, header.length))
-        this.abort(new Error('the other side sent more than its window allows'))
-      else if (this.#updates.areDue) this.#requestFlush()
-    } else if (this.writableNeedsDrain && ++this.#framesWhileFull > FRAMES_WHILE_FULL_MAX) {
+    if (this.writableNeedsDrain && ++this.#framesWhileFull > FRAMES_WHILE_FULL_MAX) {
       this.abort(new Error('the other side sends requests, and does not read the responses'))
     } else {
       this.writeBuffer.append(frame)
@@ -154,14 +147,10 @@ class MuxedConnection extends WrappedConnection {
     inMicrotask(this.#flush)
   }
 
-  /**
-   * Writes the buffered frames and any window updates that are due. Does nothing while the connection's send buffer is
-   * full; otherwise window updates would pile up for a peer that never reads.
-   */
+  /** Writes the buffered frames, unless the connection's send buffer is full. */
   readonly #flush = (): void => {
     this.#isFlushRequested = false
     if (this.writableNeedsDrain || this.writeStatus !== 'writable') return
-    if (this.#updates.areDue) this.writeBuffer.appendAll(this.#updates.take())
     if (this.writeBufferLength === 0) return
     const data = this.writeBuffer.sublist()
     this.writeBuffer.consume(data.byteLength)

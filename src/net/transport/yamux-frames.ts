@@ -31,7 +31,7 @@ export function encodeHeader({ type, flags, streamId, length }: Header): Buffer 
   return bytes
 }
 
-export const decodeHeader = (bytes: Uint8Array): Header => ({
+const decodeHeader = (bytes: Uint8Array): Header => ({
   type: bytes[1]!,
   flags: (bytes[2]! << 8) | bytes[3]!,
   streamId: uint32At(bytes, 4),

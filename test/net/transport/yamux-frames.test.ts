@@ -7,7 +7,6 @@ import { yamux } from '@libp2p/yamux'
 import { HandshakeGuard } from '../../../src/net/transport/handshake-guard.js'
 import { channelTable } from '../../../src/net/transport/index.js'
 import { FRAMES_WHILE_FULL_MAX, COALESCED_BYTES_MAX, muxer } from '../../../src/net/transport/muxer.js'
-import { HELD_WINDOW_BYTES_MAX } from '../../../src/net/transport/window-update-batcher.js'
 import { FLAG, FrameParser, TYPE, WINDOW_BYTES_MAX } from '../../../src/net/transport/yamux-frames.js'
 import { expect, suite } from '../../harness.js'
 
@@ -23,6 +22,9 @@ function frame(type: number, flags: number, stream: number, length: number, body
 
 const data = (stream: number, body: string): Buffer => frame(0, 0, stream, body.length, body)
 const update = (stream: number, bytes: number): Buffer => frame(1, 0, stream, bytes)
+
+/** Yamux grants more once this much of a stream's first window is used. */
+const HALF_WINDOW_BYTES = 128 * 1024
 
 const ignore = (): void => {}
 const log: Logger = Object.assign(() => {}, { error: ignore, trace: ignore, enabled: false, newScope: () => log })
@@ -98,40 +100,33 @@ suite('the layers around noise and yamux', ({ test, afterEach }) => {
     expect.is(connection.sent.length, 1)
   })
 
-  test('window updates wait until they grant enough, and add up for each stream', async () => {
-    const { connection, one } = await openStreams()
-    connection.onData(Buffer.concat([data(1, 'ab'), data(3, 'c'), data(1, 'def')]))
-    one.send(Buffer.from('x'))
-    await nextPass()
-    expect.equal(connection.sent.splice(0), [data(1, 'x')])
-    connection.onData(data(3, 'x'.repeat(HELD_WINDOW_BYTES_MAX - 6)))
-    await nextPass()
-    expect.equal(connection.sent, [Buffer.concat([update(1, 5), update(3, HELD_WINDOW_BYTES_MAX - 5)])])
-  })
-
-  test('window updates are sent alone before a sender would have to wait for them', async () => {
+  test('a window update is sent only when half of the window is used', async () => {
     const { connection } = await openStreams()
-    connection.onData(data(1, 'x'.repeat(HELD_WINDOW_BYTES_MAX)))
+    connection.onData(Buffer.concat([data(1, 'x'.repeat(HALF_WINDOW_BYTES - 1)), data(3, 'c')]))
     await nextPass()
-    expect.equal(connection.sent, [update(1, HELD_WINDOW_BYTES_MAX)])
+    expect.equal(connection.sent, [])
+    connection.onData(data(1, 'x'))
+    await nextPass()
+    expect.equal(connection.sent, [update(1, HALF_WINDOW_BYTES)])
   })
 
   test('window updates wait while the connection is full', async () => {
     const { connection } = await openStreamsOnFullConnection()
-    for (let i = 0; i < 2; i++) {
-      connection.onData(data(1, 'x'.repeat(HELD_WINDOW_BYTES_MAX)))
-      await nextPass()
-    }
+    connection.onData(data(1, 'x'.repeat(HALF_WINDOW_BYTES)))
+    await nextPass()
     connection.isFull = false
     connection.onMuxerDrain()
     await nextPass()
-    expect.equal(connection.sent, [data(1, 'a'), update(1, 2 * HELD_WINDOW_BYTES_MAX)])
+    expect.equal(connection.sent, [data(1, 'a'), update(1, HALF_WINDOW_BYTES)])
   })
 
   test('a peer that sends on without waiting for window updates loses its connection', async () => {
-    const { connection } = await openStreamsOnFullConnection()
-    const chunk = data(1, 'x'.repeat(WINDOW_BYTES_MAX / 16))
-    for (let i = 0; i < 16; i++) connection.onData(chunk)
+    const { connection, read } = await openStreamsOnFullConnection()
+    const chunk = data(1, 'x'.repeat(HALF_WINDOW_BYTES))
+    for (let i = 0; i < FRAMES_WHILE_FULL_MAX; i++) {
+      connection.onData(chunk)
+      read.length = 0
+    }
     expect.is(connection.status, 'open')
     connection.onData(chunk)
     expect.is(connection.status, 'aborted')
