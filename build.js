@@ -104,7 +104,7 @@ async function bundle(name, what, optionsList, finish) {
 
 const NODE_OPTIONS = {
   platform: 'node',
-  target: 'node20.19',
+  target: 'node26',
   // Without chunks, esbuild turns the constants of modules that are imported late into variables, and a set takes a
   // fifth longer.
   splitting: true,

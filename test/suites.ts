@@ -39,9 +39,6 @@ const simulate = (clusterSeeds: string, oneDiskCount: number): string =>
     .map((flags) => `node --max-semi-space-size=32 dist/sim/main.js ${flags}`)
     .join(' && ')
 
-/** Tests of the parts that differ between versions of Node.js: the native module, sockets, libp2p, child processes. */
-const NODE24_TESTS = 'sim/kernel process/cluster-life level/level-disk transport/conformance http/data sockets/tls/'
-
 /** The rows of the fault matrix. They are defined in `acceptance/matrix/rows.ts`, which is slow to load. */
 const MATRIX_ROWS = {
   soak: 'sets, large values, scripts, queues, schedules, watches and pub/sub while nodes are frozen, killed and replaced',
@@ -104,14 +101,13 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     ...row('ci', 7, acceptance('monitoring/main'), 'metrics, alerts and the dashboard (needs prometheus)'),
     isMostlyIdle: true
   },
-  package: row('ci', 10, acceptance('package/main'), 'the packed archive on Node.js 24, and the API reference'),
-  node24: row('ci', 6, `npx -y -p node@24 node dist/test/run.js ${NODE24_TESTS}`, 'some test files on Node.js 24'),
+  package: row('ci', 10, acceptance('package/main'), 'the packed archive, and the API reference'),
   long: row('rest', 120, 'node dist/test/run.js --long', 'test files that take minutes: all scenarios, lost machines'),
   'package-older': row(
     'rest',
     15,
     `${acceptance('package/main')} --older`,
-    'the packed archive on Node.js 20.19 and 22'
+    'the packed archive on Node.js 26.0 and npm 11, installed globally'
   ),
   'ui-long': row('rest', 15, `${acceptance('ui/main')} --long`, 'the slower tests of the web UI (needs chromium)'),
   'many-seeds': row('rest', 90, simulate('--fresh 1820', 1500), 'thousands of fresh seeds'),

@@ -24,7 +24,7 @@ jobs:
         run: echo "url=$(npm config get registry)" >> "$GITHUB_OUTPUT"
       - uses: actions/setup-node@v5
         with:
-          node-version: '24'
+          node-version: '26'
           registry-url: ${{ steps.registry.outputs.url }}
       - name: Check that the tag names the package's version
         run: |

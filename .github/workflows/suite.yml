@@ -24,7 +24,7 @@ jobs:
     timeout-minutes: 300
     # Some suites create network namespaces, and mount file systems.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --init --privileged
     env:
       SUITE: ${{ inputs.name }}

@@ -11,22 +11,18 @@ permissions:
 
 jobs:
   quick:
-    name: npm test (${{ matrix.os }}, Node.js ${{ matrix.node }})
+    name: npm test (${{ matrix.os }})
     strategy:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        node: ['20.19', '24']
-        include:
-          - { os: ubuntu-latest, node: '22' }
-          - { os: ubuntu-latest, node: '26' }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: ${{ matrix.node }}
+          node-version: '26'
       - run: npm ci
       - run: npm test
 
@@ -36,7 +32,7 @@ jobs:
     timeout-minutes: 60
     # The script installs Debian's packages, and some tests mount file systems.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --init --privileged
     steps:
       - uses: actions/checkout@v5

@@ -29,7 +29,7 @@ export async function compileFiles({
     '--types',
     '',
     '--target',
-    'es2023',
+    'es2026',
     '--module',
     'nodenext',
     '--verbatimModuleSyntax',

@@ -42,7 +42,7 @@ async function errorsOf(
   if (command.kind !== 'doctor') throw new Error(JSON.stringify(command))
   const { text, code } = await runDoctor(command, {
     ...real,
-    runtimeVersion: '24.0.0',
+    runtimeVersion: '26.0.0',
     descriptorsMax: 65_536,
     containerBytes: Infinity,
     ...machine
@@ -69,12 +69,9 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
     expect.is(await errorsOf(ANY_PORTS), '')
   })
 
-  test('warns of a Node.js without maintenance, and rejects an older one', async () => {
+  test('rejects a Node.js that is too old', async () => {
     const on = (runtimeVersion: string): Promise<string> => errorsOf(ANY_PORTS, { ...withDisk({}), runtimeVersion })
-    expect.equal(
-      [await on('20.18.3'), await on('20.19.0'), await on('22.0.0')],
-      ['critical runtime_old', 'warning runtime_unmaintained', '']
-    )
+    expect.equal([await on('25.9.0'), await on('26.0.0')], ['critical runtime_old', ''])
   })
 
   test('reports every error in the configuration', async () => {

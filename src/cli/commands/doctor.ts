@@ -1,4 +1,4 @@
-import { messageOf } from '../../base/index.js'
+import { messageOf, NODE_JS_MIN } from '../../base/index.js'
 import { dialableIp, parseConfig } from '../../config/index.js'
 import { endpointText, findResponsiveNode, ONE_NODE_FLAGS, readNodes, readUrls } from '../requests/addresses.js'
 import type { Endpoint } from '../requests/addresses.js'
@@ -23,11 +23,6 @@ import { readOptions, START_FLAGS } from '../start/options.js'
 import type { Options } from '../start/options.js'
 import { resolveStart } from '../start/resolve-start.js'
 import type { StartSettings } from '../start/resolve-start.js'
-
-/** The oldest supported Node.js version (major, minor), as in `engines` of package.json. */
-const NODE_JS_MIN = [20, 19] as const
-/** The oldest major version that gets security fixes. Those of 20 ended in April 2026. */
-const NODE_JS_MAINTAINED_MIN = 22
 
 /**
  * The target of the checks: a running node, perhaps with its data directory, or the options with which a node is
@@ -95,14 +90,11 @@ export async function runDoctor(
 }
 
 function runtimeDiagnosis({ version, runtimeVersion }: Machine): Diagnosis {
-  const { ok, warning, critical } = createDiagnosisFactories('versions')
-  const [major = 0, minor = 0] = runtimeVersion.split('.').map(Number)
+  const { ok, critical } = createDiagnosisFactories('versions')
   const what = `This is GoKeyDB ${version} on Node.js ${runtimeVersion}`
-  const next = `Install Node.js ${NODE_JS_MAINTAINED_MIN} or newer.`
-  if (major >= NODE_JS_MAINTAINED_MIN) return ok('runtime', `${what}.`)
-  return major > NODE_JS_MIN[0] || (major === NODE_JS_MIN[0] && minor >= NODE_JS_MIN[1])
-    ? warning('runtime_unmaintained', `${what}, which works, but whose maintenance has ended.`, next)
-    : critical('runtime_old', `${what}, which is older than ${NODE_JS_MIN.join('.')}.`, next)
+  return Number.parseInt(runtimeVersion) >= NODE_JS_MIN
+    ? ok('runtime', `${what}.`)
+    : critical('runtime_old', `${what}, which is too old.`, `Install Node.js ${NODE_JS_MIN} or newer.`)
 }
 
 async function diagnoseAddress(url: string, directory: string | undefined, machine: Machine): Promise<Diagnosis[]> {

@@ -6,7 +6,7 @@ import type { ReadFile, StartSettings } from '../start/resolve-start.js'
 export interface Machine {
   /** The GoKeyDB version. */
   readonly version: string
-  /** The version of Node.js, such as `24.1.0`. */
+  /** The version of Node.js, such as `26.1.0`. */
   readonly runtimeVersion: string
   /** The container's memory limit, or Infinity. */
   readonly containerBytes: number

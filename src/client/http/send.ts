@@ -77,7 +77,7 @@ export function createSender(
   if (!hasModules)
     throw invalidArgument(
       `options.${certificate === undefined ? 'ca' : 'certificate'}`,
-      given === undefined ? 'needs Node.js 20.16 or later' : 'and options.fetch exclude each other'
+      given === undefined ? 'needs Node.js' : 'and options.fetch exclude each other'
     )
   const error = certificate && validateCertificate(certificate)
   if (error !== undefined) throw invalidArgument('options.certificate', `cannot be used: ${error}`)

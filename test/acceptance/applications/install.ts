@@ -1,6 +1,6 @@
 import { cpSync, readFileSync } from 'node:fs'
 import { extname, join } from 'node:path'
-import { ExternalProcess, NotInstalledError, run } from '../../support/programs.js'
+import { ExternalProcess, NotInstalledError } from '../../support/programs.js'
 import { installCondaPrograms, installPackages } from '../fetched.js'
 import { CONDA_PACKAGES } from './table.js'
 import type { Application } from './table.js'
@@ -37,9 +37,7 @@ export async function installApplications(applications: readonly Application[]):
     dependencies: Record<string, string>
   }
   const versions = { npm: dependencies, Debian: Object.fromEntries(debian), 'conda-forge': CONDA_PACKAGES }
-  // Several applications need a newer Node.js than GoKeyDB does.
-  const node = await run('npx', ['-y', '-p', 'node@24', 'node', '-p', 'process.execPath'])
-  const interpreters: Record<string, string> = { '.js': node.out.trim(), '.php': 'php', '.rb': 'ruby' }
+  const interpreters: Record<string, string> = { '.js': process.execPath, '.php': 'php', '.rb': 'ruby' }
   if (applications.some(({ registry }) => registry === 'conda-forge'))
     interpreters['.py'] = join(
       await installCondaPrograms(Object.entries(CONDA_PACKAGES).map((pin) => pin.join('='))),

@@ -179,13 +179,17 @@ async function checkFramework({
     writeFileSync(join(project, path), text)
   }
   await runIn(project, 'npm', 'install', '--no-audit', '--ignore-scripts', '--save-dev', ...packages.split(' '))
-  const node = await runIn(project, 'npx', '-y', '-p', 'node@24', 'node', '-p', 'process.execPath')
-  await runIn(project, node, ...`node_modules/.bin/${build}`.split(' '))
+  await runIn(project, process.execPath, ...`node_modules/.bin/${build}`.split(' '))
   const [deployed, port] = [join(temporaryDirectory(), 'deployed'), String(await freePorts(1))]
   renameSync(project, deployed)
   if (server.startsWith('.output')) rmSync(join(deployed, 'node_modules'), { recursive: true })
   const PROBE = resolve('test/acceptance/hosts/packages/probe.cjs')
-  const running = start([node, server], deployed, { ...createEnvironment(), HOST: '127.0.0.1', PORT: port, PROBE })
+  const running = start([process.execPath, server], deployed, {
+    ...createEnvironment(),
+    HOST: '127.0.0.1',
+    PORT: port,
+    PROBE
+  })
   try {
     await eventually('the server listens', () => /listening/i.test(running.out))
     expect.is(await (await fetch(`http://127.0.0.1:${port}/probe`)).text(), 'works')

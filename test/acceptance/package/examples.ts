@@ -9,7 +9,7 @@ const COMPILER_OPTIONS = {
   checkJs: true,
   noEmit: true,
   skipLibCheck: true,
-  target: 'es2023',
+  target: 'node26',
   module: 'nodenext',
   types: ['node']
 }

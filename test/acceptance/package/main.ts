@@ -16,9 +16,8 @@ import type { Setup } from './install-sandbox.js'
  * differ in how they treat install scripts.
  */
 const SETUPS: readonly Setup[] = [
-  { node: '20.19.0', npm: '10', isGlobal: false },
-  { node: '22', npm: '11', isGlobal: true },
-  { node: '24', npm: '12', isGlobal: false }
+  { node: '26.0.0', npm: '11', isGlobal: true },
+  { node: '26', npm: '12', isGlobal: false }
 ]
 
 /** Runs a check whose result later checks need. Returns undefined if it failed. */

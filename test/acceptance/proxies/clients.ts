@@ -18,14 +18,13 @@ const PROGRAMS = 'test/acceptance/proxies/clients'
 /** Debian's Python, which has Debian's packages. Another Python may come earlier in `PATH`. */
 const PYTHON = '/usr/bin/python3'
 
-/** The last version of each package that runs on Node.js 20. */
 const NPM_PACKAGES = {
-  undici: '7.30.4',
-  got: '14.6.6',
-  axios: '1.22.0',
+  undici: '8.14.1',
+  got: '16.4.0',
+  axios: '1.23.0',
   superagent: '10.4.2',
-  needle: '3.5.0',
-  ky: '1.14.3',
+  needle: '4.0.0',
+  ky: '2.3.0',
   'node-fetch': '3.3.2'
 }
 
