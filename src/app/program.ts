@@ -1,4 +1,3 @@
-import '../runtime/polyfill.js'
 import { readFileSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import {

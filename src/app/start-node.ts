@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto'
-import '../runtime/polyfill.js'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { KvErrorDetail, Logger, Multiaddr, NodeName, PeerId } from '../base/index.js'
 import type { StartSettings } from '../cli/index.js'

@@ -2,7 +2,6 @@
  * The worker thread that the library's `open` starts: runs one embedded node, and serves the requests of the
  * application's thread (`src/embedded/DESIGN.md`).
  */
-import '../runtime/polyfill.js'
 import { parentPort, workerData } from 'node:worker_threads'
 import { assert, describeKvError, unreachable } from '../base/index.js'
 import type { Logger } from '../base/index.js'

@@ -10,7 +10,7 @@ const WAIT_MS_MAX = 10
 const [BUDGET_MS, PERIOD_MS] = [100, 1000]
 
 /**
- * Decides whether to postpone a turn of the node's main loop while connections are being accepted. Node.js 20 accepts
+ * Decides whether to postpone a turn of the node's main loop while connections are being accepted. Node.js accepts
  * only one connection per port in each iteration of its event loop. If each of those also ran a turn, the last of 64
  * clients that connect to a busy node would wait for 64 turns. Without a turn, an event loop iteration is short.
  */

@@ -24,8 +24,8 @@ const SHORT_COLLECT_MS = 500
 
 /** The bytes of memory that the container (the cgroup) of this process allows, or Infinity if it sets no limit. */
 export function containerMemoryBytes(): number {
-  // Without a limit, versions of Node.js return undefined, 0 or a huge number.
-  const bytes = process.constrainedMemory() ?? 0
+  // Without a limit, Node.js returns 0 or a huge number.
+  const bytes = process.constrainedMemory()
   return bytes > 0 && bytes < totalmem() ? bytes : Infinity
 }
 

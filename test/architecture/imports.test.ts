@@ -34,15 +34,15 @@ const CLEAN: Readonly<Record<string, string>> = {
   'src/disk/level/index.ts':
     "import type { Disk } from '../../ports/index.js'\nimport { Level } from 'level'\nimport { readFile } from 'node:fs/promises'",
   'src/net/transport/index.ts':
-    "import '../../runtime/polyfill.js'\nimport { createLibp2p } from 'libp2p'\nimport type { C } from '@libp2p/interface/x'",
+    "import '../../runtime/version.js'\nimport { createLibp2p } from 'libp2p'\nimport type { C } from '@libp2p/interface/x'",
   'src/runtime/index.ts': 'export const now = () => performance.now() + Math.random()',
   'src/runtime/logger.ts': 'export const time = () => new Date().toISOString()',
-  'src/runtime/polyfill.ts': 'export {}',
+  'src/runtime/version.ts': 'export {}',
   'src/server/http/index.ts': "import type { Disk } from '../../ports/index.js'",
   'src/config/index.ts': "import { parse } from 'yaml'",
   'src/cli/index.ts': "import { parse } from '../config/index.js'",
   'src/main.ts':
-    "import './runtime/polyfill.js'\nimport { open } from './disk/level/index.js'\nimport { run } from './app/start-node.js'",
+    "import './runtime/version.js'\nimport { open } from './disk/level/index.js'\nimport { run } from './app/start-node.js'",
   'src/app/start-node.ts': "import { listen } from '../server/http/index.js'",
   'sim/world.ts': "import { place } from '../src/node/index.js'",
   'test/harness.ts': "import { suite } from 'uvu'",

@@ -46,11 +46,6 @@ const LIBP2P = [
   'it-pipe'
 ]
 
-/**
- * The path of the polyfill that adds features that Node.js 20 lacks. It exports nothing, and is always imported before
- * libp2p.
- */
-const POLYFILL = 'src/runtime/polyfill.ts'
 const VERSION = 'src/runtime/version.ts'
 const DURABLE_FILE = 'src/runtime/durable-file.ts'
 const DESCRIPTORS = 'src/runtime/descriptors.ts'
@@ -135,7 +130,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
     ...adapter,
     modules: [...adapter.modules, 'net/sockets'],
     packages: ['node:', ...LIBP2P],
-    files: [POLYFILL, VERSION, DURABLE_FILE]
+    files: [VERSION, DURABLE_FILE]
   },
   'net/certificates': {
     modules: ['base'],
@@ -354,5 +349,5 @@ export function moduleOf(path: string): string | undefined {
 /** Whether other modules may import this file. */
 export function isPublicFile(path: string): boolean {
   if (path.startsWith('protocols/')) return /^protocols\/(\w+\/(index|messages)|index)\.ts$/.test(path)
-  return path === `src/${moduleOf(path) ?? ''}/index.ts` || [POLYFILL, VERSION, LIBRARY_EXPORTS].includes(path)
+  return path === `src/${moduleOf(path) ?? ''}/index.ts` || [VERSION, LIBRARY_EXPORTS].includes(path)
 }

@@ -194,7 +194,7 @@ function patternOf(prints: string): RegExp {
             .map((word) =>
               word
                 .split('…')
-                .map((part) => part.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&'))
+                .map((part) => RegExp.escape(part))
                 .join('.*')
             )
             .join('[^\\S\\n]+')}\\s*\\n`

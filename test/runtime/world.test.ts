@@ -1,4 +1,3 @@
-import '../../src/runtime/polyfill.js'
 import { isClusterId } from '../../src/base/index.js'
 import { nowMs, randomSeed } from '../../src/runtime/index.js'
 import { expect, suite } from '../harness.js'

@@ -3,7 +3,6 @@
  */
 import { describeCall, outcomeOf } from '../clients.js'
 import type { BlockCall } from '../clients.js'
-import { groupBy } from '../group-by.js'
 import { blockName, DEADLINE_MS_MAX } from '../model/blocks.js'
 import type { LoggedBlock } from '../model/blocks.js'
 import { canonical, show } from '../text.js'
@@ -12,8 +11,8 @@ import type { Placed } from './writes.js'
 
 export function checkBlocks(checkContext: CheckContext, calls: readonly BlockCall[], placed: Placed): void {
   const { model, report, totals } = checkContext
-  const callsByName = groupBy(calls, ({ request }) => blockName(request))
-  const occurrencesByName = groupBy(model.blocks, ({ name }) => name)
+  const callsByName = Map.groupBy(calls, ({ request }) => blockName(request))
+  const occurrencesByName = Map.groupBy(model.blocks, ({ name }) => name)
   for (const [name, occurrences] of occurrencesByName) {
     const [applied, again] = occurrences.filter(({ isApplied }) => isApplied)
     if (again !== undefined)

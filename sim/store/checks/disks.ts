@@ -22,7 +22,6 @@ import { parseRecordKey } from '../../../src/core/kv/index.js'
 import { parseIndexKey } from '../../../src/node/index.js'
 import type { DiskEntry } from '../../../src/ports/index.js'
 import type { VirtualNode } from '../../world/world.js'
-import { groupBy } from '../group-by.js'
 import { typeOfTag } from '../../../protocols/kv/index.js'
 import type { Content } from '../model/commands.js'
 import type { StoreModel } from '../model/model.js'
@@ -149,7 +148,7 @@ function difference(
     })
   )
   const counted = new Map(catalog?.databases.map((counts) => [nameOf(counts.database, String(counts.bucket)), counts]))
-  const groups = groupBy(expected.values(), ({ database, bucket }) => nameOf(database, String(bucket)))
+  const groups = Map.groupBy(expected.values(), ({ database, bucket }) => nameOf(database, String(bucket)))
   for (const name of new Set([...counted.keys(), ...groups.keys()])) {
     const { database = Number.parseInt(name), generation = 0, keyCount = 0, sizeBytes = 0 } = counted.get(name) ?? {}
     const keys = groups.get(name) ?? []

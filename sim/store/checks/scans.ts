@@ -2,7 +2,6 @@
 import type { ScannedKey, ScanRequest } from '../../../src/ports/index.js'
 import { describeCall } from '../clients.js'
 import type { CountCall, ScanCall } from '../clients.js'
-import { groupBy } from '../group-by.js'
 import { listed, visible } from '../model/timelines.js'
 import type { Item, KeyTimeline } from '../model/timelines.js'
 import { show, textOf } from '../text.js'
@@ -104,7 +103,7 @@ export function checkScan({ model, floors, report, totals }: CheckContext, { req
 export function checkCount({ model, floors, report, totals }: CheckContext, call: CountCall): void {
   const { request: database, response, calledUs, returnedUs } = call
   if (response?.kind !== 'count') return
-  const buckets = groupBy(
+  const buckets = Map.groupBy(
     model.timelines.all.filter((timeline) => timeline.database === database),
     ({ bucket }) => bucket
   )

@@ -1,7 +1,6 @@
 /** Checks what a watcher received against the changes in the logs. */
 import { BUCKET_COUNT } from '../../../src/base/index.js'
 import type { KeyChange, WatchEvent, WatchRequest, WatchTarget } from '../../../src/ports/index.js'
-import { groupBy } from '../group-by.js'
 import { bucketFor } from '../model/buckets.js'
 import type { Change, StoreModel } from '../model/model.js'
 import { canonical, nameOf, show, textOf } from '../text.js'
@@ -193,7 +192,7 @@ class WatchEventChecker {
   #current(state: ReadonlyMap<string, KeyChange>, atUs: number): string | undefined {
     this.#state = undefined
     this.#progress.latest.clear()
-    const given = groupBy(state.values(), (change) => this.#lanesFor(change)[0])
+    const given = Map.groupBy(state.values(), (change) => this.#lanesFor(change)[0])
     for (const lane of this.#lanes.values()) {
       const keys = given.get(lane) ?? []
       const from = this.#progress.places.get(lane)?.[0] ?? 0

@@ -7,7 +7,6 @@ import { isReadOnly } from '../../../protocols/kv/index.js'
 import type { Transaction } from '../../../protocols/kv/index.js'
 import { describeCall, outcomeOf } from '../clients.js'
 import type { Call, ClearCall, RecordingStoreClient, TransactionCall } from '../clients.js'
-import { groupBy } from '../group-by.js'
 import type { AppliedDeletions } from '../model/blocks.js'
 import { bucketFor, bucketsOf, spansBuckets } from '../model/buckets.js'
 import { changedItems, evaluate } from '../model/evaluate.js'
@@ -72,8 +71,8 @@ export function checkWrites(checkContext: CheckContext, clients: RecordingStoreC
   const { model, report } = checkContext
   const placed: Placed = new Map()
   const evaluated = model.transactions.filter((command) => !isKeysApart(command))
-  const commands = groupBy(evaluated, ({ peer, transaction }) => nameOfWrite(peer, transaction))
-  const calls = groupBy(
+  const commands = Map.groupBy(evaluated, ({ peer, transaction }) => nameOfWrite(peer, transaction))
+  const calls = Map.groupBy(
     clients.transactions.filter(({ request }) => !isReadOnly(request)),
     ({ peer, request }) => nameOfWrite(peer, request)
   )

@@ -7,7 +7,6 @@ import type { KvErrorDetail } from '../../../src/base/index.js'
 import { compareSavedKeys, decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { Block, Operation, SavedKey } from '../../../protocols/kv/index.js'
 import type { BlockCall } from '../clients.js'
-import { groupBy } from '../group-by.js'
 import { DEADLINE_MS_MAX } from '../model/blocks.js'
 import { bucketFor } from '../model/buckets.js'
 import { bytesOf, textOf } from '../text.js'
@@ -66,7 +65,7 @@ function neighbourTag(): string {
 
 /** The workload's keys, grouped by bucket. The keys of one group may be sent in the same bulk write (block). */
 const sharedBuckets = (): Place[][] => [
-  ...groupBy(
+  ...Map.groupBy(
     [
       ...SPACES.flatMap(({ database, prefix, keys }) => [
         ...keys.map((key) => placeOf(database, textOf(key))),

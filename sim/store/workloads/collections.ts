@@ -10,7 +10,6 @@ import type { VirtualNode } from '../../world/world.js'
 import type { Report } from '../checks/check-context.js'
 import { describeCall } from '../clients.js'
 import type { ProgramCall, SentProgram } from '../clients.js'
-import { groupBy } from '../group-by.js'
 import { bucketFor, tagIn } from '../model/buckets.js'
 import { markOf } from '../model/programs.js'
 import { LIST_KEYS, LISTED_KEYS, packScript, RAISE, SCRIPT, unpackScript } from '../model/scripts.js'
@@ -194,7 +193,7 @@ export class CollectionWorkload extends SimulatedClient {
         // If the keys were rejected for having no common hash tag, retry with one transaction per key. Likewise
         // if a read's reply is too long for the transaction coordinator to return it after the marker.
         const parts =
-          stop === 'key' || (stop === 'full' && isRead) ? groupBy(commands, ([, key]) => key).values() : [commands]
+          stop === 'key' || (stop === 'full' && isRead) ? Map.groupBy(commands, ([, key]) => key).values() : [commands]
         for (const part of parts) this.#runWithRetry(space, part, isRead)
       })
     })

@@ -37,7 +37,7 @@ function latin1Of(bytes: Uint8Array): string {
 const BASE64_DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
 const DIGIT_VALUES = Int8Array.from({ length: 128 }, (_, code) => BASE64_DIGITS.indexOf(String.fromCharCode(code)))
 
-/** Decodes base64, several times faster than `atob` in Node.js 20. @throws {GoKeyDbError} if the text is not base64 */
+/** Decodes base64. Older browsers lack `Uint8Array.fromBase64`. @throws {GoKeyDbError} if the text is not base64 */
 function fromBase64(base64: string): Uint8Array {
   const digitCount = base64.length - (base64.endsWith('==') ? 2 : base64.endsWith('=') ? 1 : 0)
   const bytes = new Uint8Array(Math.floor((3 * digitCount) / 4))

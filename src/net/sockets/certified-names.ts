@@ -41,7 +41,7 @@ export class ClientCertificateTracker {
   /** Records the client's certified name, if any, once its handshake has completed. */
   add(socket: TLSSocket): void {
     // Always call `getPeerCertificate`, even for an unauthorized client. The call clears the error that a wrong
-    // signature leaves in OpenSSL. Otherwise Node.js 20 would fail the next read with that error.
+    // signature leaves in OpenSSL. Otherwise Node.js may fail the next read with that error.
     const certificate = socket.getPeerCertificate(true) as Partial<DetailedPeerCertificate> | null
     // `authorized` alone proves nothing: it is also true for a resumed TLS 1.3 session that never had a certificate.
     const name: unknown = certificate?.subject?.CN

@@ -112,7 +112,7 @@ export class DhtDiscovery {
 
   /**
    * Yields a search's results until it times out or this node stops. Each search has its own controller: with a single
-   * one for the node's lifetime, `AbortSignal.any` would leak memory for every signal derived from it (Node.js 20).
+   * one for the node's lifetime, `AbortSignal.any` would leak memory for every signal derived from it.
    */
   async *#withTimeout<T>(search: (signal: AbortSignal) => AsyncIterable<T>): AsyncGenerator<T> {
     const controller = new AbortController()

@@ -1,5 +1,3 @@
-import '../../runtime/polyfill.js'
-
 export { NetworkIsolator } from './network-isolator.js'
 export { channelTable } from './channel-table.js'
 export { TransportError } from './errors.js'

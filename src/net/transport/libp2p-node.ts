@@ -1,4 +1,3 @@
-import '../../runtime/polyfill.js'
 import { randomBytes } from 'node:crypto'
 import type { KadDHT, KadDHTComponents } from '@libp2p/kad-dht'
 import type { Libp2p, PrivateKey, Transport } from '@libp2p/interface'

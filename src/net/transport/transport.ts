@@ -1,4 +1,3 @@
-import '../../runtime/polyfill.js'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import type { Connection, Listener } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'

@@ -52,7 +52,7 @@ export interface HttpOptions {
   /**
    * Milliseconds that a connection may be idle between requests. Default 10 minutes. A lower value keeps fewer
    * descriptors open. But it also makes a race more likely: a request fails if it is sent just as the server closes the
-   * idle connection. The HTTP agent of Node.js 20 is exposed to this race, because it ignores the `Keep-Alive` header.
+   * idle connection. The HTTP agent of Node.js is exposed to this race: without a `timeout`, it ignores `Keep-Alive`.
    */
   readonly keepAliveTimeoutMs: number
   /**

@@ -1,4 +1,3 @@
-import '../../../src/runtime/polyfill.js'
 import { createLibp2p } from 'libp2p'
 import { tcp } from '@libp2p/tcp'
 import { noise } from '@chainsafe/libp2p-noise'

@@ -1,4 +1,3 @@
-import '../../../src/runtime/polyfill.js'
 import { setImmediate as nextPass } from 'node:timers/promises'
 import type { Logger, Stream } from '@libp2p/interface'
 import { AbstractMessageStream } from '@libp2p/utils'

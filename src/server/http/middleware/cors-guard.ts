@@ -136,14 +136,7 @@ const isLinkToUi = (request: ArrivingRequest, origin: string | undefined): boole
   wantsHtml(request)
 
 /** The origin of a URL, or undefined if the URL is missing or invalid. */
-function originOf(url: string | undefined): string | undefined {
-  // Avoids `URL.canParse`, which in Node.js 20 misjudges non-ASCII text once its caller is optimized.
-  try {
-    return url === undefined ? undefined : new URL(url).origin
-  } catch {
-    return undefined
-  }
-}
+const originOf = (url: string | undefined): string | undefined => URL.parse(url ?? '')?.origin
 
 /**
  * Whether the request comes from a page with the same origin as this node, or directly from the user, for example from

@@ -1,4 +1,4 @@
-import type { Bucket, Revision } from '../../../base/index.js'
+import type { Revision } from '../../../base/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
 import { OK } from '../../../core/redis/index.js'
 import type { ErrorReply } from '../../../core/redis/index.js'
@@ -86,7 +86,8 @@ function readKeys(
       }
       if (rest.length > 0) groups.push(rest)
     } else if (reply.kind !== 'failed') error = tryAgain('the keys could not be read')
-    else if (reply.detail.code === 'keys_apart') groups.push(...groupByBucket([...keys, ...rest]))
+    else if (reply.detail.code === 'keys_apart')
+      groups.push(...Map.groupBy([...keys, ...rest], (key) => bucketOf(key)).values())
     else error = failureReply(reply.detail)
   }
   const readNext = (): void => {
@@ -106,16 +107,6 @@ function readKeys(
     }
   }
   readNext()
-}
-
-function groupByBucket(keys: readonly Buffer[]): Iterable<Buffer[]> {
-  const groups = new Map<Bucket, Buffer[]>()
-  for (const key of keys) {
-    const bucket = bucketOf(key)
-    if (groups.has(bucket)) groups.get(bucket)!.push(key)
-    else groups.set(bucket, [key])
-  }
-  return groups.values()
 }
 
 export const TRANSACTION_COMMANDS: readonly Command[] = [
