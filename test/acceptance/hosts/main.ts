@@ -13,17 +13,17 @@ import { packArchive } from '../package/checks.js'
 import { start } from '../package/install-sandbox.js'
 
 const TOOLS = [
-  'next@16.5.0',
-  'react@19.2.0',
-  'react-dom@19.2.0',
+  'next@16.5.3',
+  'react@19.3.1',
+  'react-dom@19.3.1',
   'jest@30.5.2',
   '@vercel/nft@1',
   'webpack@5',
-  'webpack-cli@6',
+  'webpack-cli@8',
   'esbuild@0.28.2',
-  'vite@7'
+  'vite@8'
 ]
-const PNPM = ['-y', 'pnpm@10']
+const PNPM = ['-y', 'pnpm@12']
 const YARN = ['-y', '-p', '@yarnpkg/cli-dist@4', 'yarn']
 const NEXT = 'node_modules/next/dist/bin/next'
 const PROGRAMS = ['main.mjs', 'main.cjs']
@@ -58,7 +58,7 @@ const FRAMEWORKS = {
     server: '.output/server/index.mjs'
   },
   sveltekit: {
-    packages: '@sveltejs/kit@3.7.0 @sveltejs/adapter-node@6.0.6 @sveltejs/vite-plugin-svelte@7 svelte@5 vite@8',
+    packages: '@sveltejs/kit@3.7.1 @sveltejs/adapter-node@6.0.7 @sveltejs/vite-plugin-svelte@7 svelte@5 vite@8',
     files: {
       'vite.config.mjs': `import adapter from '@sveltejs/adapter-node'
         import { sveltekit } from '@sveltejs/kit/vite'
@@ -70,7 +70,7 @@ const FRAMEWORKS = {
     server: 'build/index.js'
   },
   astro: {
-    packages: 'astro@7.5.8 @astrojs/node@11.1.14',
+    packages: 'astro@7.5.8 @astrojs/node@11.2.3',
     files: {
       'astro.config.mjs': `import node from '@astrojs/node'
         export default { output: 'server', adapter: node({ mode: 'standalone' }) }`,

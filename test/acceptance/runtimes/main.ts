@@ -13,7 +13,7 @@ import { withWorker } from './workerd.js'
 const PROGRAM = fileURLToPath(new URL('program.js', import.meta.url))
 const BUN = 'bun@1.5.0'
 /** The command that runs a program in each runtime. In Deno, the client gets only the network permission. */
-const COMMANDS = { 'deno@2.9.6': ['deno', 'run', '--no-lock', '--allow-net'], [BUN]: ['bun', 'run', '--no-install'] }
+const COMMANDS = { 'deno@2.9.10': ['deno', 'run', '--no-lock', '--allow-net'], [BUN]: ['bun', 'run', '--no-install'] }
 
 suite('gokeydb/client', ({ test }) => {
   for (const [runtime, words] of Object.entries(COMMANDS)) {

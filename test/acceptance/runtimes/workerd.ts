@@ -6,7 +6,7 @@ import { build } from 'esbuild'
 import { eventually, NodeProcess, standaloneFlags, temporaryDirectory } from '../../process/processes.js'
 import { start, waitForOutput } from '../package/install-sandbox.js'
 
-const WORKERD = 'workerd@1.20261217.1'
+const WORKERD = 'workerd@1.20270101.1'
 /** Prints the path of the binary. The package's command may be a wrapper that passes on no signals. */
 const FIND_BINARY = "require(path.join(process.env.PATH.split(path.delimiter)[0], '../workerd')).default"
 

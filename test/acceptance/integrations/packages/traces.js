@@ -1,13 +1,17 @@
 // Five concurrent requests, with the recipe of docs/how-to/tracing.md in recipe.js. Prints each trace's spans.
 import { once } from 'node:events'
 import { createRequire } from 'node:module'
+import { context, propagation, trace } from '@opentelemetry/api'
+import { W3CTraceContextPropagator } from '@opentelemetry/core'
 import { HttpInstrumentation } from '@opentelemetry/instrumentation-http'
-import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node'
+import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace'
 import { connect, open } from 'gokeydb'
 import { contextManager } from './recipe.js'
 
 const exporter = new InMemorySpanExporter()
-new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).register({ contextManager })
+trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }))
+context.setGlobalContextManager(contextManager)
+propagation.setGlobalPropagator(new W3CTraceContextPropagator())
 new HttpInstrumentation({ ignoreOutgoingRequestHook: ({ path }) => path.startsWith('/v1/') }).enable()
 const { createServer } = createRequire(import.meta.url)('node:http')
 
