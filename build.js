@@ -199,9 +199,25 @@ const listTracedFiles = () => [
   ...readdirSync('dist/page').map((name) => `new URL('../page/${name}', import.meta.url)`)
 ]
 
+/** The library's dependency that has only ES modules. Its CommonJS files get a converted copy, in `app`. */
+const ESM_ONLY = 'eventsource-parser'
+
+async function convertDependency(folder) {
+  const { build } = await import('esbuild')
+  const banner = { js: `/*! ${ESM_ONLY}. ${readFileSync(`node_modules/${ESM_ONLY}/LICENSE`, 'utf8')}*/` }
+  await build({
+    entryPoints: [ESM_ONLY],
+    bundle: true,
+    format: 'cjs',
+    banner,
+    outfile: `${folder}/app/${ESM_ONLY}.cjs`
+  })
+}
+
 async function convertToCommonJs(code) {
   const { transform } = await import('esbuild')
-  const result = await transform(code.replace(/((?:from|import)\s*"\.[^"]+)\.js"/g, '$1.cjs"'), {
+  const local = code.replace(`"${ESM_ONLY}"`, `"./${ESM_ONLY}.js"`)
+  const result = await transform(local.replace(/((?:from|import)\s*"\.[^"]+)\.js"/g, '$1.cjs"'), {
     format: 'cjs',
     define: { 'import.meta.url': '$url' },
     banner: `'use strict';${code.includes('import.meta.url') ? "const $url = require('node:url').pathToFileURL(__filename).href;" : ''}`
@@ -227,6 +243,7 @@ async function finishPackage(folder, [{ metafile }]) {
     } else code = code.replace(/^(#!.*\n)?/, (hashbang) => `${hashbang}${CACHED_GLOBALS}\n`)
     writeFileSync(file, code)
   }
+  await convertDependency(folder)
   for (const [name, source] of Object.entries(LIBRARY_ENTRIES))
     writeFileSync(`${folder}/${name}.d.cts`, `export * from '../src/${source}.js'\n`)
   writeFileSync(`${folder}/traced-files.js`, `${listTracedFiles().join('\n')}\n`)
