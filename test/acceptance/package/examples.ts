@@ -9,7 +9,7 @@ const COMPILER_OPTIONS = {
   checkJs: true,
   noEmit: true,
   skipLibCheck: true,
-  target: 'node26',
+  target: 'es2026',
   module: 'nodenext',
   types: ['node']
 }
