@@ -72,11 +72,10 @@ export class NodeModel {
    */
   replica(partition: number): ReplicaModel {
     if (this.#newest?.partition === partition) return this.#newest
-    let replica = this.replicas.get(partition)
-    if (replica === undefined) {
-      replica = new ReplicaModel(this.name, partition, this.process)
-      this.replicas.set(partition, replica)
-    }
+    const replica = this.replicas.getOrInsertComputed(
+      partition,
+      () => new ReplicaModel(this.name, partition, this.process)
+    )
     this.#newest = replica
     return replica
   }

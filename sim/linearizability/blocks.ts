@@ -41,12 +41,7 @@ export function toBlocks(history: readonly RegisterOperation[]): Block[] | undef
   const blocks: Block[] = []
   const values = new Map<string, Value>()
   const byValue = (value: string): Value => {
-    let found = values.get(value)
-    if (found === undefined) {
-      found = { set: undefined, gets: [] }
-      values.set(value, found)
-    }
-    return found
+    return values.getOrInsertComputed(value, () => ({ set: undefined, gets: [] }))
   }
   for (const [position, operation] of history.entries()) {
     const { kind, calledAt, returnedAt } = operation

@@ -49,8 +49,7 @@ export function runThreshold(cell: ThresholdCell, into: Latencies): void {
       into.firstS.push(latencyS)
     }
     if (anomalous.has(observer)) return
-    let holding = holders.get(subject)
-    if (holding === undefined) holders.set(subject, (holding = new Set()))
+    const holding = holders.getOrInsertComputed(subject, () => new Set())
     if (kind === 'recovered') holding.delete(observer)
     if (kind !== 'died') return
     holding.add(observer)

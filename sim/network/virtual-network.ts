@@ -149,17 +149,8 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   }
 
   link(from: string, to: string): VirtualLink {
-    let links = this.#links.get(from)
-    if (links === undefined) {
-      links = new Map()
-      this.#links.set(from, links)
-    }
-    let link = links.get(to)
-    if (link === undefined) {
-      link = new VirtualLink(this, this.#seed, from, to, this.#common)
-      links.set(to, link)
-    }
-    return link
+    const links = this.#links.getOrInsertComputed(from, () => new Map())
+    return links.getOrInsertComputed(to, () => new VirtualLink(this, this.#seed, from, to, this.#common))
   }
 
   /** Sets the default options of all links. */

@@ -152,12 +152,7 @@ export class VirtualTransport implements Transport, EndOwner {
   }
 
   peer(id: PeerId): PeerState {
-    let peer = this.#peers.get(id)
-    if (peer === undefined) {
-      peer = new PeerState(id)
-      this.#peers.set(id, peer)
-    }
-    return peer
+    return this.#peers.getOrInsertComputed(id, () => new PeerState(id))
   }
 
   /** To be called when a connection has ended. If it was the last one with this peer, the node is notified. */

@@ -86,11 +86,7 @@ export class ClusterObserver implements Watcher {
     this.#atUs = atUs
     this.#reporter.nowUs = atUs
     if (this.#node.name === name) return this.#node
-    let node = this.#checks.nodes.get(name)
-    if (node === undefined) {
-      node = new NodeModel(name)
-      this.#checks.nodes.set(name, node)
-    }
+    const node = this.#checks.nodes.getOrInsertComputed(name, () => new NodeModel(name))
     this.#node = node
     return node
   }
@@ -143,9 +139,10 @@ export class ClusterObserver implements Watcher {
     this.#beginEvent(atUs, node)
     const logs = new DecodedLogCache()
     this.#logs = logs
-    let submitted = this.#submitted.get(node)
-    if (submitted === undefined)
-      this.#submitted.set(node, (submitted = new Map<readonly DiskOperation[], DecodedLogCache>()))
+    const submitted = this.#submitted.getOrInsertComputed(
+      node,
+      () => new Map<readonly DiskOperation[], DecodedLogCache>()
+    )
     submitted.set(operations, logs)
     for (const operation of operations) {
       try {

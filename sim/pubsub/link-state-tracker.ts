@@ -128,12 +128,12 @@ export class LinkStateTracker {
   }
 
   #directedLink(from: Process, to: Process): DirectedLink {
-    let ways = this.#directedLinks.get(from)
-    if (ways === undefined) this.#directedLinks.set(from, (ways = new Map<Process, DirectedLink>()))
-    let way = ways.get(to)
-    if (way === undefined)
-      ways.set(to, (way = { spans: { connected: [], steady: [], apart: [] }, inFlight: [], disturbedUs: -Infinity }))
-    return way
+    const ways = this.#directedLinks.getOrInsertComputed(from, () => new Map<Process, DirectedLink>())
+    return ways.getOrInsertComputed(to, () => ({
+      spans: { connected: [], steady: [], apart: [] },
+      inFlight: [],
+      disturbedUs: -Infinity
+    }))
   }
 
   /** Samples the state of all links. To be called every `SAMPLE_EVERY_US`. */

@@ -109,11 +109,7 @@ export class OperationHistory {
         (request.kind === 'get' || (response !== 'unknown' && response !== 'lost' && response !== 'open'))
       )
         continue
-      let history = histories.get(request.key)
-      if (history === undefined) {
-        history = []
-        histories.set(request.key, history)
-      }
+      const history = histories.getOrInsertComputed(request.key, () => [])
       history.push({ number, kind: request.kind, value, calledAt: calledUs, returnedAt: returnedUs ?? Infinity })
     }
     return histories
