@@ -29,7 +29,7 @@ export async function compileFiles({
     '--types',
     '',
     '--target',
-    'es2026',
+    'es2025',
     '--module',
     'nodenext',
     '--verbatimModuleSyntax',
