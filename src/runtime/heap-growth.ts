@@ -15,7 +15,7 @@ const GROWTH_PERCENT = 60
 const BUFFERS_GROWTH_BYTES = 68 * 1024 * 1024
 /**
  * The semi-space size from which the young generation is assumed to have been doubled, which is done when its
- * collections are costly. It is this high because Node.js 24 lets a semi-space reach 7 MiB without that doubling.
+ * collections are costly. It is this high because V8 briefly lets a semi-space reach 7 MiB without that doubling.
  */
 const DOUBLED_BYTES_MIN = 1.9 * SEMI_SPACE_BYTES
 /**

@@ -1,39 +1,48 @@
 import { execFileSync } from 'node:child_process'
 import { MIB } from '../../src/base/index.js'
 import { YoungGenerationSizer } from '../../src/runtime/young-generation.js'
-import { expect, skipped, suite } from '../harness.js'
+import { expect, suite } from '../harness.js'
 
-/** A program that allocates objects that survive garbage collections, spread over many turns of the event loop. */
+/**
+ * A program that allocates objects that survive garbage collections, spread over many turns of the event loop. It prints
+ * the median size of the young generation, because V8 briefly exceeds the limit.
+ */
 const PROGRAM = `
 import { generationSizes, limitYoungGeneration } from '${new URL('../../src/runtime/young-generation.js', import.meta.url).href}'
 limitYoungGeneration(Infinity, false)
 const kept = []
-let largest = 0
+const sizes = []
 for (let turn = 0; turn < 300; turn++) {
   kept.push(new Array(10_000).fill(turn))
-  largest = Math.max(largest, generationSizes().youngBytes)
+  sizes.push(generationSizes().youngBytes)
   await new Promise(setImmediate)
 }
-console.log(largest / 1024 ** 2)`
+console.log(sizes.sort((a, b) => a - b)[150] / 1024 ** 2)`
 
-const largestMib = (...flags: string[]): number =>
+const medianMib = (...flags: string[]): number =>
   Number(
     execFileSync(process.execPath, [...flags, '--input-type=module', '-e', PROGRAM], { encoding: 'utf8', env: {} })
   )
 
 /**
- * A program that allocates long-lived objects until V8's young generation has grown beyond 4 MiB, or the time is up.
+ * A program that allocates long-lived objects until V8's young generation stays above 4 MiB for half a second, or the
+ * time is up.
  */
 const BUSY_PROGRAM = `
 import { generationSizes, limitYoungGeneration } from '${new URL('../../src/runtime/young-generation.js', import.meta.url).href}'
 const [hasAmpleMemory, limitMs] = process.argv.slice(1).map(JSON.parse)
 limitYoungGeneration(Infinity, hasAmpleMemory)
 const kept = []
-for (let turn = 0; generationSizes().youngBytes <= 4 * 1024 ** 2 && performance.now() < limitMs; turn++) {
-  kept[turn % 500] = Array.from({ length: 1000 }, () => ({ turn }))
-  await new Promise(setImmediate)
+let smallest = 0
+for (let turn = 0; smallest <= 4 * 1024 ** 2 && performance.now() < limitMs; ) {
+  smallest = Infinity
+  for (const untilMs = performance.now() + 500; performance.now() < untilMs; turn++) {
+    kept[turn % 500] = Array.from({ length: 1000 }, () => ({ turn }))
+    await new Promise(setImmediate)
+    smallest = Math.min(smallest, generationSizes().youngBytes)
+  }
 }
-console.log(generationSizes().youngBytes / 1024 ** 2, performance.now())`
+console.log(smallest / 1024 ** 2, performance.now())`
 
 const afterBusyTime = (hasAmpleMemory: boolean, limitMs: number): number[] =>
   execFileSync(process.execPath, ['--input-type=module', '-e', BUSY_PROGRAM, String(hasAmpleMemory), String(limitMs)], {
@@ -77,13 +86,11 @@ function limitsMib(seconds: readonly Second[], stallMs = 0): number[] {
 
 suite('the young generation', ({ test }) => {
   test('grows to 4 MiB, and further only if Node.js was told so', () => {
-    expect.is(Math.ceil(largestMib()), 4)
-    expect.ok(largestMib('--max-semi-space-size=16') > 4)
+    expect.is(Math.ceil(medianMib()), 4)
+    expect.ok(medianMib('--max-semi-space-size=16') > 4)
   })
 
   test('grows further after some seconds of costly collections, if memory is ample', () => {
-    if (Number.parseInt(process.versions.node) > 22)
-      return skipped('with this Node.js, the size goes beyond 4 MiB under such a load in any case')
     const [mib, afterMs] = afterBusyTime(true, 40_000)
     expect.ok(mib! > 4 && afterMs! >= 3000, `${mib} MiB after ${afterMs} ms`)
     expect.ok(afterBusyTime(false, 4500)[0]! <= 4)
