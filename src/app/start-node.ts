@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
+import { BUFFER_POOL_BYTES } from '../base/index.js'
 import type { KvErrorDetail, Logger, Multiaddr, NodeName, PeerId } from '../base/index.js'
 import type { StartSettings } from '../cli/index.js'
 import type { LabRelay } from '../client/lab/index.js'
@@ -94,6 +95,9 @@ export async function startNode(
   fatal: (reason: string) => void,
   onDeparted: () => void = () => {}
 ): Promise<RunningNode> {
+  // With the default of 64 KiB, a retained value of 4 KiB could keep sixteen times its size in memory. Each thread has
+  // its own pool, so an application that embeds the node is not affected.
+  Buffer.poolSize = BUFFER_POOL_BYTES
   const undo: Undo = []
   try {
     return await open(settings, log, { fatal, onDeparted }, undo)

@@ -1,7 +1,10 @@
 import { viewOf } from '../../protocols/types/index.js'
 
-/** The size of each slab, as in Node's own buffer pool. Buffers of at least half this size are not pooled. */
-const SLAB_BYTES = 8 * 1024
+/**
+ * The size of each slab, here and in Node's own buffer pool, which `startNode` sets to it. Buffers of at least half this
+ * size are not pooled.
+ */
+export const BUFFER_POOL_BYTES = 8 * 1024
 
 let slab = Buffer.alloc(0)
 let usedBytes = 0
@@ -11,9 +14,9 @@ let usedBytes = 0
  * pool, which only a full garbage collection then frees. So small buffers are copied to a separate pool.
  */
 export function toLongLivedBytes(bytes: Uint8Array): Uint8Array {
-  if (bytes.length >= SLAB_BYTES / 2) return bytes
+  if (bytes.length >= BUFFER_POOL_BYTES / 2) return bytes
   if (usedBytes + bytes.length > slab.length) {
-    slab = Buffer.allocUnsafeSlow(SLAB_BYTES)
+    slab = Buffer.allocUnsafeSlow(BUFFER_POOL_BYTES)
     usedBytes = 0
   }
   const copy = viewOf(slab.buffer, usedBytes, bytes.length)
