@@ -247,7 +247,14 @@ const CHECKS = {
     ])
   ),
   pnpm: check("pnpm's layout works without hoisting, also when it is traced", async () => {
-    const project = await createProject('npx', ...PNPM, 'add', '--config.hoist=false', '@vercel/nft@1')
+    const project = await createProject(
+      'npx',
+      ...PNPM,
+      'add',
+      '--allow-build=classic-level',
+      '--config.hoist=false',
+      '@vercel/nft@1'
+    )
     expect.match(await runIn(project, 'npx', ...PNPM, 'exec', 'gokeydb', '--version'), /^gokeydb \d/)
     await checkTracing(project)
   }),
