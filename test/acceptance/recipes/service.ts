@@ -29,6 +29,7 @@ mkdir dev/pts dev/shm; mount -t devpts -o newinstance none dev/pts; ln -s pts/pt
 mount --rbind dev /dev; ln -s /proc/self/fd /dev/fd
 for directory in /run /var/lib /var/log /etc/systemd; do mount -t tmpfs -o mode=755 none $directory; done
 mkdir /etc/systemd/system; printf '[Journal]\\nReadKMsg=no\\nAudit=\\n' > /etc/systemd/journald.conf
+cp "${process.execPath}" ${prefix}/bin/node # the mount may hide it, and /usr/bin may have an older one
 mount --bind ${prefix} /usr/local
 mount -t sysfs -o ro none /sys
 cd "$home"
