@@ -35,7 +35,7 @@ const clients = {
     }
   },
   got: async () => {
-    const { got } = await import('got')
+    const { default: got } = await import('got')
     return async (method, url, form) => {
       const { statusCode, body } = await got(url, {
         method,
