@@ -15,10 +15,7 @@ import type { Header } from './yamux-frames.js'
  * identify and ping.
  */
 export const STREAMS_MAX = 128
-/**
- * A stream's read buffer must be larger than its window, or a paused stream would be reset
- * (`docs/internals/measurements.md`, "A paused reader").
- */
+/** A stream's read buffer must hold a whole window, or yamux would keep the window smaller. */
 export const READ_BUFFER_BYTES_MAX = 2 * WINDOW_BYTES_MAX
 /**
  * The limit of a stream's write buffer, larger than any of our queues. Our writers wait for `drain`, so only a bug lets
