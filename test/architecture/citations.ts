@@ -1,8 +1,8 @@
 import { posix } from 'node:path'
 
 /**
- * A cited document, perhaps followed by quoted headings in it, such as `docs/internals/measurements.md`, "A paused
- * reader".
+ * A cited document, perhaps followed by quoted headings in it, such as `docs/internals/measurements.md`, "Connection
+ * cost".
  */
 const CITATION = /(?<![\w./-])([\w./-]+\.md)\b`?((?:,? (?:and )?"[^"]+")*)/g
 
