@@ -22,16 +22,19 @@ async function example(heading: string, addresses: readonly string[]): Promise<s
   return `prints ${printed}`
 }
 
-/** Kills both slaves while the guide's worker has a backlog, so that one of its writes gets `UNKNOWN`. */
+/**
+ * Kills both slaves while the guide's worker receives a backlog, so that a write of its consumer gets `UNKNOWN`. The
+ * tasks are not due, so the consumer never waits at its prefetch limit, and sends nothing but writes.
+ */
 async function outage(): Promise<string> {
   const cluster = await Cluster.start(3, 1)
   const options = { cwd: temporaryDirectory(), environment }
   writeFileSync(join(options.cwd, 'tasks.py'), examplesUnder('Celery', [new URL(cluster.at(0)).host])[0]!)
   const python = (code: string) => runApplication('python', ['-c', `from tasks import add\n${code}`], options)
-  await python('for n in range(1000): add.delay(n, n)')
+  await python('for n in range(1000): add.apply_async((n, n), countdown=1800)')
   const worker = new ExternalProcess('celery', '-A tasks worker --pool threads -c 1 -l info'.split(' '), options)
   try {
-    await eventually('the worker is busy', () => worker.output.includes('succeeded'), 60_000)
+    await eventually('the worker is busy', () => worker.output.includes('] received'), 60_000)
     await cluster.kill(1, 2)
     await eventually('a write is in doubt', () => worker.output.includes('ResponseError: UNKNOWN'), 120_000)
     await Promise.all([cluster.revive(1), cluster.revive(2)])
