@@ -62,6 +62,12 @@ suite('the process around an embedded node', ({ test }) => {
     expect.is(await runScript(script), '1\n0')
   })
 
+  test("keeps LevelDB's addon loaded after close, because the compaction thread remains", async () => {
+    const script = `await (await open({ path })).close()
+      console.log(process.report.getReport().sharedObjects.some((file) => /classic.level/.test(file)))`
+    expect.is(await runScript(script), 'true')
+  })
+
   test('can make 100,000 calls at once', async () => {
     const script = `const db = await open({ path })
       await Promise.all(Array.from({ length: 100_000 }, (_, index) => db.set('k' + index, 'v')))
