@@ -1,12 +1,11 @@
 import { assert, Prng } from '../base/index.ts'
 import type { PartitionId } from '../base/index.ts'
-import type { NodeOptions, Turn } from '../ports/index.ts'
+import type { Turn } from '../ports/index.ts'
 import { ClusterTime, createCluster } from './cluster/index.ts'
 import type { ClusterListener, ClusterParts } from './cluster/index.ts'
 import { createControl } from './control/index.ts'
 import type { ControlParts } from './control/index.ts'
-import type { NodePorts } from './environment.ts'
-import { Housekeeping } from './housekeeping.ts'
+import type { Environment } from './environment.ts'
 import { createIntegrity } from './integrity/index.ts'
 import type { IntegrityParts } from './integrity/index.ts'
 import { createPartitions } from './partitions/index.ts'
@@ -31,7 +30,7 @@ export interface NodeParts {
  * it. A constructor that called such a function would throw, since the `const` that it reads is not initialized yet.
  */
 export function assembleNode(
-  { options, boot, ports }: { options: NodeOptions; boot: PartitionParts['boot']; ports: NodePorts },
+  { options, boot, ports, timers }: Pick<Environment, 'options' | 'ports' | 'timers'> & Pick<PartitionParts, 'boot'>,
   turn: Turn,
   lifecycle: Parameters<typeof createStatus>[1]
 ): NodeParts {
@@ -85,9 +84,9 @@ export function assembleNode(
   const { disk, transport, effects, scheduler, log, memory, signatures, newHasher, programWorker } = ports
   const adapters = { disk, transport, effects, scheduler, log, memory, signatures, newHasher, programWorker }
   // These two need no other part, and the partitions use them on every write.
-  const time = new ClusterTime(ports.wallClock, log, options)
-  const listingCache = new ListingCache(options.tuning.valueCacheBytes / 2)
-  const base = { ...adapters, ports, options, boot, turn, time, listingCache }
+  const time = new ClusterTime(ports.wallClock, log, options, timers)
+  const listingCache = new ListingCache(options.tuning.valueCacheBytes / 2, timers)
+  const base = { ...adapters, ports, options, boot, turn, timers, time, listingCache }
 
   const partitions = createPartitions(base, replicasRandom, abovePartitions)
   const cluster = createCluster({ ...base, ...partitions }, peersRandom, aboveCluster)
@@ -105,27 +104,13 @@ export function assembleNode(
     (isWanted, done) => status.surveys.request('liveness', turn.nowMs, ({ conditions }) => done(conditions), isWanted)
   )
   const status = createStatus({ ...lower, ...integrity, ...store, ...control }, lifecycle)
+  for (const part of [control.rebalancer, status.activity, status.transferProgress, status.integrity]) {
+    const run = (nowMs: number): void => {
+      part.tick(nowMs)
+      timer.start(part.nextDeadlineMs)
+    }
+    timers.poll(run)
+    const timer = timers.add('periodic part', run)
+  }
   return { partitions, cluster, integrity, store, control, status }
 }
-
-/** Lists the periodic parts of all subsystems, in the order in which they run. */
-export const createHousekeeping = ({ cluster, integrity, store, control, status }: NodeParts): Housekeeping =>
-  new Housekeeping([
-    cluster.cluster,
-    cluster.time,
-    store.storeCalls.receipts,
-    cluster.peerManager,
-    cluster.relayManager,
-    cluster.duplicateClusters,
-    control.rebalancer,
-    cluster.calls,
-    integrity.repairs,
-    integrity.logRepairs,
-    status.activity,
-    status.transferProgress,
-    status.integrity,
-    cluster.mapWatches,
-    ...store.periodic.cleanup,
-    integrity.scrubber,
-    ...store.periodic.background
-  ])

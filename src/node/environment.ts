@@ -12,6 +12,7 @@ import type {
   KillTarget
 } from '../ports/index.ts'
 import type { NamedClient } from '../../protocols/cluster/index.ts'
+import type { Timers } from './timers.ts'
 
 /** The interfaces through which a node uses its disk, network, timers, clock, log and keys, and ends its process. */
 export interface NodePorts {
@@ -60,6 +61,7 @@ export interface Environment extends Pick<
   readonly options: NodeOptions
   readonly ports: NodePorts
   readonly turn: Turn
+  readonly timers: Timers
 }
 
 /** A component of the node that is called periodically, to check its timers and the state of other components. */

@@ -346,17 +346,17 @@ const NODE_SUBSYSTEMS: readonly string[] = ['partitions', 'cluster', 'integrity'
 
 /**
  * The layer of a file in src/node: higher layers may import lower ones. The files directly in src/node lie above all
- * subsystems, except for the one with the types that all of them share. Undefined if the file is in an unknown folder.
+ * subsystems, except for the two that all of them use. Undefined if the file is in an unknown folder.
  */
 export function layerOf(path: string): number | undefined {
-  if (path === 'src/node/environment.ts') return -1
+  if (path === 'src/node/environment.ts' || path === 'src/node/timers.ts') return -1
   if (/^src\/node\/[^/]+$/.test(path)) return NODE_SUBSYSTEMS.length
   const layer = NODE_SUBSYSTEMS.findIndex((subsystem) => path.startsWith(`src/node/${subsystem}/`))
   return layer === -1 ? undefined : layer
 }
 
 /** Whether files of src/node may import this file of a lower layer. */
-export const isNodeEntryFile = (path: string): boolean => /^src\/node\/(\w+\/index|environment)\.ts$/.test(path)
+export const isNodeEntryFile = (path: string): boolean => /^src\/node\/(\w+\/index|environment|timers)\.ts$/.test(path)
 
 /** The module of a file; undefined if it is in none. */
 export function moduleOf(path: string): string | undefined {

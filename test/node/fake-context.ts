@@ -5,6 +5,7 @@ import type { ClusterContext } from '../../src/node/cluster/context.ts'
 import type { PartitionsContext } from '../../src/node/partitions/context.ts'
 import type { StatusContext } from '../../src/node/status/context.ts'
 import { defaultTuning } from '../../src/ports/index.ts'
+import { Timers } from '../../src/node/timers.ts'
 import { peerOf } from '../core/cluster-map/harness.ts'
 
 /** A deep partial of `T`: members are optional at any depth, but must have the right types. */
@@ -25,6 +26,7 @@ export const fakeContext = (parts: Fake<AnyContext> = {}): AnyContext =>
   fake({
     log: silentLogger,
     turn: { nowMs: 0 },
+    timers: new Timers(),
     duplicateClusters: {},
     ...parts,
     options: { ...parts.options, tuning: { ...defaultTuning, ...parts.options?.tuning } }

@@ -1,7 +1,6 @@
 import type { PeerId } from '../../base/index.ts'
-import type { NodeOptions } from '../../ports/index.ts'
-import type { Outbox } from './connections/outbox.ts'
-import type { ClusterView } from './cluster-view.ts'
+import type { Timer } from '../timers.ts'
+import type { ClusterContext } from './context.ts'
 
 /** Milliseconds between two requests to be admitted. */
 const REQUEST_EVERY_MS = 1000
@@ -18,18 +17,15 @@ const VOTERLESS_MS = 3000
 
 /** Requests admission from the voters of the system partition, until the map lists this node. */
 export class AdmissionRequester {
-  readonly #cluster: ClusterView
-  readonly #outbox: Outbox
-  readonly #options: Pick<NodeOptions, 'name' | 'hasNoReplicas'>
+  readonly #node: ClusterContext
+  readonly #timer: Timer
   /** Whether this node has left its cluster, and is not to be admitted again. */
   hasLeft = false
-  #requestAtMs = Infinity
   #voterSeenMs = 0
 
-  constructor(cluster: ClusterView, outbox: Outbox, options: Pick<NodeOptions, 'name' | 'hasNoReplicas'>) {
-    this.#cluster = cluster
-    this.#outbox = outbox
-    this.#options = options
+  constructor(node: ClusterContext) {
+    this.#node = node
+    this.#timer = node.timers.add('request admission', (nowMs) => this.#request(nowMs))
   }
 
   /**
@@ -37,8 +33,8 @@ export class AdmissionRequester {
    * cluster. Always false for a member without replicas, because maps never list such members.
    */
   get isNeeded(): boolean {
-    if (this.#options.hasNoReplicas === true) return false
-    return this.#cluster.map !== undefined && this.#cluster.selfMember === undefined && !this.hasLeft
+    if (this.#node.options.hasNoReplicas === true) return false
+    return this.#node.cluster.map !== undefined && this.#node.cluster.selfMember === undefined && !this.hasLeft
   }
 
   /**
@@ -46,14 +42,10 @@ export class AdmissionRequester {
    * is called the coordinator, can admit this node. The list is empty if this node needs no admission.
    */
   admitters(): PeerId[] {
-    const { map } = this.#cluster
+    const { map } = this.#node.cluster
     return map === undefined || !this.isNeeded
       ? []
-      : map.systemVoters.flatMap((voter) => this.#cluster.peerOf(voter) ?? [])
-  }
-
-  get nextDeadlineMs(): number {
-    return this.#requestAtMs
+      : map.systemVoters.flatMap((voter) => this.#node.cluster.peerOf(voter) ?? [])
   }
 
   /**
@@ -61,7 +53,7 @@ export class AdmissionRequester {
    * the node yet.
    */
   begin(nowMs: number): void {
-    this.#requestAtMs = nowMs
+    this.#timer.start(nowMs)
     this.#voterSeenMs = nowMs
   }
 
@@ -70,18 +62,17 @@ export class AdmissionRequester {
    * coordinator, which admits new members.
    */
   requestSoon(nowMs: number): void {
-    this.#requestAtMs = Math.min(this.#requestAtMs, nowMs + REQUEST_SOON_MS)
+    this.#timer.startBy(nowMs + REQUEST_SOON_MS)
   }
 
-  tick(nowMs: number): void {
-    if (nowMs < this.#requestAtMs) return
-    this.#requestAtMs = this.isNeeded ? nowMs + REQUEST_EVERY_MS : Infinity
+  #request(nowMs: number): void {
+    const { cluster, outbox, options } = this.#node
+    if (this.isNeeded) this.#timer.start(nowMs + REQUEST_EVERY_MS)
     const voters = this.admitters()
-    if (voters.some((voter) => this.#cluster.isAccepted(voter))) this.#voterSeenMs = nowMs
+    if (voters.some((voter) => cluster.isAccepted(voter))) this.#voterSeenMs = nowMs
     const isVoterless = this.isNeeded && nowMs - this.#voterSeenMs >= VOTERLESS_MS
-    const members = isVoterless ? this.#cluster.map?.members.flatMap(({ peer }) => peer ?? []) : undefined
+    const members = isVoterless ? cluster.map?.members.flatMap(({ peer }) => peer ?? []) : undefined
     for (const peer of members ?? voters)
-      if (this.#cluster.isAccepted(peer))
-        this.#outbox.cluster(peer, { kind: 'admit-request', name: this.#options.name })
+      if (cluster.isAccepted(peer)) outbox.cluster(peer, { kind: 'admit-request', name: options.name })
   }
 }

@@ -3,6 +3,7 @@ import { describeBootstrap, ownStatus, startBootstrap, stepBootstrap } from '../
 import type { BootstrapEffect, BootstrapInput, BootstrapSetup, BootstrapState } from '../../core/cluster-map/index.ts'
 import { encodeBootstrapRecord, bootstrapKey } from '../../core/disk-format/index.ts'
 import type { ClusterMap, RejectionCode } from '../../../protocols/cluster/index.ts'
+import type { Timer } from '../timers.ts'
 import type { HandshakeManager } from './connections/handshake-manager.ts'
 import type { Hello } from './connections/link.ts'
 import type { ClusterContext } from './context.ts'
@@ -39,7 +40,7 @@ export class ClusterBootstrapper {
   /** The effects that `startBootstrap` returned. `begin` executes them, once the rest of the node exists. */
   #firstEffects: readonly BootstrapEffect[]
   #promiseBatch: BatchNumber
-  #wakeAtMs = Infinity
+  readonly #timer: Timer
   /** The last logged description of what this node is waiting for. */
   #logged = ''
 
@@ -64,10 +65,8 @@ export class ClusterBootstrapper {
     )
     this.#state = state
     this.#firstEffects = effects
-  }
-
-  get nextDeadlineMs(): number {
-    return this.#wakeAtMs
+    node.timers.poll((nowMs) => this.gathering?.take(nowMs).forEach((input) => this.step(input, nowMs)))
+    this.#timer = node.timers.add('bootstrap', (nowMs) => this.#tick(nowMs))
   }
 
   /** What this node is still waiting for before it can bootstrap or join a cluster, as text for operators. */
@@ -92,16 +91,13 @@ export class ClusterBootstrapper {
   begin(nowMs: number): void {
     this.#execute(this.#firstEffects)
     this.#firstEffects = []
-    if (this.#state.phase.kind === 'proposing' || this.gathering !== undefined) this.#wakeAtMs = nowMs
+    if (this.#state.phase.kind === 'proposing' || this.gathering !== undefined) this.#timer.start(nowMs)
   }
 
-  tick(nowMs: number): void {
-    for (const input of this.gathering?.take(nowMs) ?? []) this.step(input, nowMs)
-    if (nowMs < this.#wakeAtMs) return
-    this.#wakeAtMs = Infinity
+  #tick(nowMs: number): void {
     this.step({ kind: 'tick' }, nowMs)
     if (this.gathering === undefined) return
-    this.#wakeAtMs = nowMs + STATUS_EVERY_MS
+    this.#timer.start(nowMs + STATUS_EVERY_MS)
     this.#announce(this.#bootstrapPeers.peers)
     const { waiting } = this
     if (waiting !== this.#logged) this.#node.log.info(waiting)
@@ -177,7 +173,7 @@ export class ClusterBootstrapper {
           })
           break
         case 'wake':
-          this.#wakeAtMs = Math.min(this.#wakeAtMs, effect.atMs)
+          this.#timer.startBy(effect.atMs)
       }
     }
   }

@@ -4,6 +4,7 @@ import type { ClusterMap } from '../../../protocols/cluster/index.ts'
 import { DEADLINE_MS, TIME_MS_MAX } from '../../../protocols/kv/index.ts'
 import type { ClockReading } from '../../../protocols/membership/index.ts'
 import type { NodeOptions, TimeEstimate, TimeReport, WallClock } from '../../ports/index.ts'
+import type { Timers } from '../timers.ts'
 
 /**
  * Two clocks count as agreeing if they differ by at most this many ms. With few samples, one wrong clock can shift the
@@ -106,17 +107,13 @@ export class ClusterTime implements TimeEstimate {
    */
   #source: TimeReport['source'] = 'guess'
   #isFar = false
-  #checkAtMs = -Infinity
-  /**
-   * This class needs no timer for its periodic checks, because even an idle node runs a turn at least once a second.
-   */
-  readonly nextDeadlineMs = Infinity
 
-  constructor(clock: WallClock, log: Logger, options: Pick<NodeOptions, 'peer' | 'tuning'>) {
+  constructor(clock: WallClock, log: Logger, options: Pick<NodeOptions, 'peer' | 'tuning'>, timers: Timers) {
     this.#clock = clock
     this.#log = log
     this.#options = options
     this.#ownOffsetMs = this.#offsetMs = clock.offsetMs()
+    timers.every('check the clocks', CHECK_EVERY_MS, (nowMs) => this.#check(nowMs))
   }
 
   get isKnown(): boolean {
@@ -234,9 +231,7 @@ export class ClusterTime implements TimeEstimate {
     this.#update()
   }
 
-  tick(nowMs: number): void {
-    if (nowMs < this.#checkAtMs) return
-    this.#checkAtMs = nowMs + CHECK_EVERY_MS
+  #check(nowMs: number): void {
     for (const [peer, { atMs }] of this.#readings) if (nowMs - atMs > READING_AGE_MS_MAX) this.#readings.delete(peer)
     for (const [peer, ms] of this.#absentMs)
       if (!this.#readings.has(peer)) this.#absentMs.set(peer, ms + CHECK_EVERY_MS)

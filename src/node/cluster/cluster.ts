@@ -9,7 +9,6 @@ import {
   zonesOf
 } from '../../core/cluster-map/index.ts'
 import type { BootstrapSetup } from '../../core/cluster-map/index.ts'
-import { promiseMsOf } from '../../core/replication/index.ts'
 import { encodeClusterFrame, validateClusterMap } from '../../../protocols/cluster/index.ts'
 import type { ClusterMap, ClusterMessage, MapCommand, RejectionCode } from '../../../protocols/cluster/index.ts'
 import type { NodeOptions } from '../../ports/index.ts'
@@ -44,6 +43,8 @@ import { describeDuplicateNode, describeStaleDisk } from '../partitions/index.ts
 const MAP_PUSH_PEERS_MAX = 32
 /** After a peer has announced a newer cluster map, this node expects that map to arrive for this many ms. */
 const ANNOUNCED_MS = 5000
+/** How often the accepted peers are checked again, in ms. Invites expire, and so do former members' permissions. */
+const REAUTHORIZE_EVERY_MS = 1000
 
 /** The messages of `Cluster.step` that are small but costly to serve, and so are rate-limited (`PeerRateLimiter`). */
 export const COSTLY_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
@@ -90,7 +91,6 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
   readonly exchange: MapExchange
   #clusterId: ClusterId | undefined
   readonly admission: AdmissionRequester
-  #nowMs: number
   #announced = { epoch: 0, atMs: 0 }
   readonly #trust: MapTrustPolicy
 
@@ -101,34 +101,35 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     admissions: AdmissionHandler
   ) {
     const node = { ...needs, cluster: this }
-    const { options, boot, commit, outbox, transport, effects, events, log, turn } = node
-    const { nowMs } = turn
+    const { options, boot, commit, outbox, transport, effects, events, log, turn, timers } = node
     this.#node = node
     this.#replicas = replicas
     this.#time = time
     this.#admissions = admissions
     this.#options = options
-    this.#nowMs = nowMs
     this.#clusterId = boot.node.clusterId
     this.#setup = createBootstrapSetup(options)
-    this.notices = new ConnectionDiagnostics(log, options.origin, nowMs)
-    this.record = new OwnNodeRecord(commit, boot.node, this, promiseMsOf(options.tuning), nowMs)
+    this.notices = new ConnectionDiagnostics(log, options.origin, turn.nowMs)
+    this.record = new OwnNodeRecord(node)
     this.localPeers = new LocalPeers(node)
     this.entry = new PeerAuthorizer(node, this.localPeers, (peer) => this.#trusts(peer), options.invite)
-    this.admission = new AdmissionRequester(this, outbox, options)
+    this.admission = new AdmissionRequester(node)
     this.mapStore = new LocalMapStore(commit, (map) => {
       this.#onMapStored(map)
     })
     if (boot.node.clusterId !== undefined && boot.map !== undefined) this.mapStore.begin(boot.map)
+    timers.every('reauthorize peers', REAUTHORIZE_EVERY_MS, (nowMs) => {
+      if (this.entry.isRestricted(this.map)) this.handshakes.reauthorizePeers(nowMs)
+    })
     this.handshakes = new HandshakeManager(
-      { cluster: this, outbox, transport, effects, turn, events, time },
+      { cluster: this, outbox, transport, effects, turn, timers, events, time },
       options,
       boot.knownPeers
     )
     this.contacts = new MemberContacts(node, this.handshakes)
-    this.#trust = new MapTrustPolicy(this, this.contacts, events, replicas.system, nowMs)
+    this.#trust = new MapTrustPolicy(node, this.contacts, replicas.system)
     this.identity = new DiskIdentity(node, this.contacts, this.record, this.notices, () =>
-      this.handshakes.repeatAll(this.#nowMs)
+      this.handshakes.repeatAll(this.#node.turn.nowMs)
     )
     this.clusterVersions = new ClusterVersionTracker(node, this.handshakes)
     this.exchange = new MapExchange(this.mapStore, outbox, this.handshakes)
@@ -137,7 +138,6 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
 
   /** Starts bootstrapping a cluster or requesting admission, depending on the disk and the configuration. */
   begin(nowMs: number): void {
-    this.#nowMs = nowMs
     this.bootstrapper.begin(nowMs)
     if (this.entry.isRevoked(this.#options.peer)) this.#node.turn.fatal(REVOKED_TEXT)
     else if (this.map !== undefined) {
@@ -163,7 +163,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
    * newer one, while most of the map's voters were absent (`map-trust.ts`).
    */
   get mayLackNewerMap(): boolean {
-    return this.#trust.hasDoubted(this.#nowMs)
+    return this.#trust.hasDoubted(this.#node.turn.nowMs)
   }
 
   get epoch(): Epoch {
@@ -172,10 +172,6 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
 
   get selfMember(): MemberId | undefined {
     return this.memberOf(this.#options.peer)
-  }
-
-  get nextDeadlineMs(): number {
-    return Math.min(this.bootstrapper.nextDeadlineMs, this.admission.nextDeadlineMs, this.handshakes.nextDeadlineMs)
   }
 
   memberOf(peer: PeerId): MemberId | undefined {
@@ -193,7 +189,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
 
   /** Whether this process counts as the original node, and not as a process on a copy of that node's disk. */
   get isRecognised(): boolean {
-    return this.identity.isRecognised(this.#nowMs)
+    return this.identity.isRecognised(this.#node.turn.nowMs)
   }
 
   /** Whether this node's own map lists the peer. */
@@ -229,8 +225,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
    * A second process with the identity of a connected peer has connected. The first process is alive and stays
    * connected. The second process is rejected, and the first process is sent the second one's address.
    */
-  onDuplicateConnected(peer: PeerId, remote: Multiaddr, reject: (frame: Uint8Array) => void, nowMs: number): void {
-    this.#nowMs = nowMs
+  onDuplicateConnected(peer: PeerId, remote: Multiaddr, reject: (frame: Uint8Array) => void): void {
     const hello = this.handshakes.introduction(peer)
     if (!this.isAccepted(peer) && this.#clusterId !== undefined) {
       // Two processes have this peer id, and neither is accepted yet. Close both connections; both may try again.
@@ -245,7 +240,6 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
   }
 
   onConnected(peer: PeerId, isLocal: boolean, nowMs: number): void {
-    this.#nowMs = nowMs
     this.localPeers.onConnected(peer, isLocal)
     this.handshakes.onConnected(peer, nowMs)
   }
@@ -261,7 +255,6 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
 
   /** A dial failed: logged once for each address and reason, and shown in `/status` while this node has no cluster. */
   onDialFailed(target: string, reason: string, nowMs: number, known: KnownNodes): void {
-    this.#nowMs = nowMs
     this.notices.onDialFailed(target, reason, this.map?.members, nowMs, known)
   }
 
@@ -280,12 +273,13 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
    */
   #trusts(peer: PeerId, epoch?: Epoch): boolean {
     if (this.handshakes.helloOf(peer)?.hasNoReplicas === true) return false
-    if (this.entry.isNamedByNewerInvite(peer) || this.#trust.trusts(peer, this.#nowMs)) {
+    if (this.entry.isNamedByNewerInvite(peer) || this.#trust.trusts(peer, this.#node.turn.nowMs)) {
       if (epoch !== undefined && (epoch >= this.#announced.epoch || !this.isBehind))
         this.#announced = { epoch, atMs: this.#node.turn.nowMs }
       return true
     }
-    if (this.#trust.isContradicted(this.#nowMs)) this.notices.onOutdatedMap(peer, this.handshakes.helloOf(peer)?.name)
+    if (this.#trust.isContradicted(this.#node.turn.nowMs))
+      this.notices.onOutdatedMap(peer, this.handshakes.helloOf(peer)?.name)
     return false
   }
 
@@ -303,18 +297,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     else if (epoch < this.epoch) this.exchange.offer(peer, epoch)
   }
 
-  tick(nowMs: number): void {
-    this.#nowMs = nowMs
-    this.#trust.tick(nowMs)
-    this.bootstrapper.tick(nowMs)
-    this.admission.tick(nowMs)
-    this.record.tick(nowMs)
-    if (this.entry.isCheckDue()) this.handshakes.reauthorizePeers(nowMs)
-    this.handshakes.tick(nowMs)
-  }
-
   step(from: PeerId, message: ClusterMessage, nowMs: number): void {
-    this.#nowMs = nowMs
     if (message.kind === 'hello') {
       this.localPeers.onHandshake(from, message)
       this.bootstrapper.gathering?.noteMember(message, nowMs)
@@ -371,7 +354,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
         )
           return
         if (this.#clusterId === undefined)
-          this.bootstrapper.step({ kind: 'map', peer: from, name, map: message.map }, this.#nowMs)
+          this.bootstrapper.step({ kind: 'map', peer: from, name, map: message.map }, this.#node.turn.nowMs)
         else if (isAccepted && this.#trusts(from) && validateClusterMap(message.map) === undefined)
           this.takeMap(message.map, undefined)
         return
@@ -393,26 +376,26 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     // While this node has no cluster, ignore a member without replicas. Such a member takes no part in bootstrapping,
     // and its cluster may no longer exist.
     if (hello.hasNoReplicas === true && this.#clusterId === undefined) return
-    this.bootstrapper.onHandshake(from, hello, this.#nowMs)
+    this.bootstrapper.onHandshake(from, hello, this.#node.turn.nowMs)
     const { name, clusterId } = hello
     const ownName = this.#setup.clusterName
     // Passing this node's own cluster name as the peer's disables the bootstrapper's name check. The check does not
     // apply if either node has no cluster name, or if this node has a cluster id to compare instead.
     const isChecked = hello.clusterName !== '' && ownName !== '' && this.#clusterId === undefined
     const clusterName = isChecked ? hello.clusterName : ownName
-    this.bootstrapper.step({ kind: 'hello', peer: from, name, clusterId, clusterName }, this.#nowMs)
+    this.bootstrapper.step({ kind: 'hello', peer: from, name, clusterId, clusterName }, this.#node.turn.nowMs)
     if (hello.epoch > this.epoch && this.#clusterId === hello.clusterId && this.#trusts(from, hello.epoch))
       this.exchange.request(from, this.map?.epoch)
   }
 
   onPeerAccepted(peer: PeerId, hello: Hello): void {
-    if (this.map !== undefined && this.selfMember === undefined) this.admission.requestSoon(this.#nowMs)
+    if (this.map !== undefined && this.selfMember === undefined) this.admission.requestSoon(this.#node.turn.nowMs)
     this.#noteWelcome()
     this.#node.events.peerAccepted(peer, hello)
   }
 
   #noteWelcome(): void {
-    if (this.handshakes.isWelcome) this.identity.onWelcome(this.#nowMs)
+    if (this.handshakes.isWelcome) this.identity.onWelcome(this.#node.turn.nowMs)
   }
 
   onPeerRejected(peer: PeerId, code: RejectionCode, reason: string, named?: NodeName): void {
@@ -423,7 +406,8 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
   #onRejected(from: PeerId, { name, epoch }: Hello, code: RejectionCode, reason: string): void {
     const isFatal =
       this.handshakes.isAuthoritative(from) &&
-      (code === 'disk_rolled_back' || (code === 'identity_in_use' && !this.identity.isEstablished(this.#nowMs, from)))
+      (code === 'disk_rolled_back' ||
+        (code === 'identity_in_use' && !this.identity.isEstablished(this.#node.turn.nowMs, from)))
     const text = `${name} rejected this node: ${reason}`
     if (isFatal)
       this.#node.turn.fatal(
@@ -467,11 +451,11 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
       })
       this.#clusterId = map.clusterId
       this.mapStore.begin(map)
-      this.handshakes.rejectOlder(clusterVersionOf(map), this.#nowMs)
+      this.handshakes.rejectOlder(clusterVersionOf(map), this.#node.turn.nowMs)
       this.notices.clearBlocker()
       this.#node.events.mapStored(map)
-      this.admission.begin(this.#nowMs)
-      this.handshakes.repeatAll(this.#nowMs)
+      this.admission.begin(this.#node.turn.nowMs)
+      this.handshakes.repeatAll(this.#node.turn.nowMs)
     })
   }
 
@@ -500,7 +484,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
         'the cluster version has risen: new operations are available, and older releases can no longer run in it',
         { clusterVersion }
       )
-      this.handshakes.rejectOlder(clusterVersion, this.#nowMs)
+      this.handshakes.rejectOlder(clusterVersion, this.#node.turn.nowMs)
     }
     const memberId = this.selfMember
     if (memberId !== undefined && before === undefined) {
@@ -517,7 +501,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
         else this.#node.events.departed()
       })
     }
-    if (map.admission !== old.admission) this.handshakes.reauthorizePeers(this.#nowMs)
+    if (map.admission !== old.admission) this.handshakes.reauthorizePeers(this.#node.turn.nowMs)
     const listeners = this.handshakes.membersWithoutReplicas().map(({ peer }) => peer)
     if (
       this.#replicas.system.coordinatorMap !== undefined &&
@@ -534,7 +518,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
       members: map.members.length,
       admitted: this.selfMember !== undefined
     })
-    this.handshakes.onMapChanged(this.#nowMs)
+    this.handshakes.onMapChanged(this.#node.turn.nowMs)
     this.#noteWelcome()
     this.#node.events.mapStored(map)
   }

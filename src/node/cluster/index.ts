@@ -132,13 +132,13 @@ export function createCluster(needs: ClusterNeeds, random: Prng, above: ClusterL
     () => cluster.entry
   )
   const cluster = new Cluster({ ...needs, outbox, events }, replicas, time, above)
-  const mapWatches = new MapWatchRegistry(cluster)
+  const mapWatches = new MapWatchRegistry(cluster, needs.timers)
   const context = { ...needs, outbox, cluster, fitnessMonitor }
   const peerManager = new PeerManager(context, random)
   const health = new MemberHealth(options.peer, cluster, peerManager)
   const relayManager = new RelayManager(context, peerManager)
   const duplicateClusters = new DuplicateClusterDetector(context, peerManager)
-  const calls = new RpcDispatcher({ options, outbox, cluster, health })
+  const calls = new RpcDispatcher({ ...context, health })
   calls.on('route-report', FROM_MEMBERS, (report, from, nowMs) => relayManager.recordReport(from, report, nowMs))
   calls.on('sightings', FROM_MEMBERS, ({ sightings }, _, nowMs) => duplicateClusters.recordSightings(sightings, nowMs))
   const peers = { peerManager, health, relayManager, duplicateClusters, fitnessReporter: new FitnessReporter(context) }

@@ -1,6 +1,6 @@
 import type { PeerId } from '../../base/index.ts'
 import type { ClusterView } from './cluster-view.ts'
-import type { ClusterEvents } from './context.ts'
+import type { ClusterContext, ClusterEvents } from './context.ts'
 import type { SystemPartition } from '../partitions/index.ts'
 import type { MemberContacts } from './member-contacts.ts'
 
@@ -42,7 +42,6 @@ export class MapTrustPolicy {
    * had no map. Initially the start time of this process.
    */
   #quorumSeenMs: number
-  #checkAtMs: number
   /**
    * The last time at which this node rejected a peer's claim to have a newer cluster map, while the Raft group that
    * maintains this node's map had no quorum.
@@ -54,26 +53,16 @@ export class MapTrustPolicy {
    */
   #contradictedSinceMs = Infinity
 
-  constructor(
-    cluster: ClusterView,
-    contacts: MemberContacts,
-    events: ClusterEvents,
-    system: SystemPartition,
-    nowMs: number
-  ) {
+  constructor({ cluster, events, turn, timers }: ClusterContext, contacts: MemberContacts, system: SystemPartition) {
     this.#cluster = cluster
     this.#contacts = contacts
     this.#events = events
     this.#system = system
-    this.#quorumSeenMs = nowMs
-    this.#checkAtMs = nowMs
-  }
-
-  tick(nowMs: number): void {
-    if (nowMs < this.#checkAtMs) return
-    this.#checkAtMs = nowMs + CHECK_EVERY_MS
-    if (this.#reachesQuorum) this.#quorumSeenMs = nowMs
-    if (!this.#isAlone) this.#contradictedSinceMs = Infinity
+    this.#quorumSeenMs = turn.nowMs
+    timers.every('check the quorum of the map', CHECK_EVERY_MS, (nowMs) => {
+      if (this.#reachesQuorum) this.#quorumSeenMs = nowMs
+      if (!this.#isAlone) this.#contradictedSinceMs = Infinity
+    })
   }
 
   /** Whether to believe a peer that claims to have a newer map. */

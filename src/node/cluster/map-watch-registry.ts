@@ -4,6 +4,7 @@ import { memberById } from '../../core/cluster-map/index.ts'
 import { MAP_CHANGE_COUNT_MAX } from '../../../protocols/cluster/index.ts'
 import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.ts'
 import type { MapResponse, MapCallback, MapReport } from '../../ports/index.ts'
+import type { Timer, Timers } from '../timers.ts'
 import type { Cluster } from './cluster.ts'
 import { mapChange, mapReport, unnamed, type NameOf } from './map-report.ts'
 
@@ -39,11 +40,10 @@ interface Watcher {
  */
 export class MapWatchRegistry {
   readonly #cluster: Cluster
+  readonly #timer: Timer
   readonly #watchers = new Set<Watcher>()
   /** The newest map that is durable here. */
   #map: ClusterMap | undefined
-  /** The time at which `tick` next checks the watchers, or Infinity if there are none. */
-  #nextAtMs = Infinity
   /**
    * The earliest time at which this node may again query other nodes for past changes of the cluster map, on behalf of
    * its watchers.
@@ -51,16 +51,13 @@ export class MapWatchRegistry {
   #requestAtMs = -Infinity
   #isClosed = false
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Cluster, timers: Timers) {
     this.#cluster = cluster
+    this.#timer = timers.add('respond to watchers of the map', (nowMs) => this.#respond(nowMs))
   }
 
   get watcherCount(): number {
     return this.#watchers.size
-  }
-
-  get nextDeadlineMs(): number {
-    return this.#nextAtMs
   }
 
   /** The newest durable map as a report, or undefined if this node belongs to no cluster yet. */
@@ -81,7 +78,7 @@ export class MapWatchRegistry {
     }
     const watcher = { after: toEpoch(after), deadlineMs: nowMs + timeoutMs, requestUntilMs: undefined, callback }
     this.#watchers.add(watcher)
-    this.#nextAtMs = nowMs
+    this.#timer.start(nowMs)
     return () => void this.#watchers.delete(watcher)
   }
 
@@ -95,7 +92,7 @@ export class MapWatchRegistry {
   /** To be called when a new map has become durable on this node. */
   onMapStored(map: ClusterMap, nowMs: number): void {
     this.#map = map
-    this.#nextAtMs = nowMs
+    this.#timer.start(nowMs)
   }
 
   /**
@@ -106,13 +103,12 @@ export class MapWatchRegistry {
     const isWanted = [...this.#watchers].some(({ requestUntilMs }) => requestUntilMs !== undefined)
     if (!isWanted || after >= this.#cluster.mapStore.history.since) return
     this.#cluster.mapStore.history.prepend(after, commands)
-    this.#nextAtMs = nowMs
+    this.#timer.start(nowMs)
   }
 
-  tick(nowMs: number): void {
+  #respond(nowMs: number): void {
     const map = this.#map
-    if (nowMs < this.#nextAtMs || map === undefined) return
-    this.#nextAtMs = Infinity
+    if (map === undefined) return
     const responses = new Map<Epoch, MapResponse>()
     let requestAfter: Epoch | undefined
     for (const watcher of this.#watchers) {
@@ -122,7 +118,7 @@ export class MapWatchRegistry {
         watcher.callback(response)
       } else {
         const { after, deadlineMs, requestUntilMs } = watcher
-        this.#nextAtMs = Math.min(this.#nextAtMs, deadlineMs)
+        this.#timer.startBy(deadlineMs)
         if (requestUntilMs !== undefined) requestAfter = toEpoch(Math.min(after, requestAfter ?? after))
       }
     }
@@ -134,12 +130,12 @@ export class MapWatchRegistry {
       this.#requestAtMs = nowMs + REQUEST_EVERY_MS
       this.#cluster.exchange.requestOldChanges(after) // the responses arrive through `onChanges`
     }
-    this.#nextAtMs = Math.min(this.#nextAtMs, this.#requestAtMs)
+    this.#timer.startBy(this.#requestAtMs)
   }
 
   /**
    * Builds the response to a node that is long-polling for a newer cluster map.
-   * @param responses a cache of the responses built in this call of `tick`, keyed by the epoch that the watcher already
+   * @param responses a cache of the responses built in this call of `#respond`, keyed by the epoch that the watcher already
    * has
    * @returns the response, or undefined if the watcher has to keep waiting
    */

@@ -1,8 +1,11 @@
 import type { ClusterId, MemberId } from '../../base/index.ts'
 import { encodeNodeRecord, nodeKey } from '../../core/disk-format/index.ts'
 import type { NodeRecord } from '../../core/disk-format/index.ts'
+import { promiseMsOf } from '../../core/replication/index.ts'
 import type { ClusterView } from './cluster-view.ts'
+import type { ClusterContext } from './context.ts'
 import type { GroupCommit } from '../partitions/index.ts'
+import { DEFERRABLE } from '../timers.ts'
 
 /**
  * The node's own record on disk: its identity, its cluster, and how long its lease promises last. A lease promise tells
@@ -11,20 +14,20 @@ import type { GroupCommit } from '../partitions/index.ts'
 export class OwnNodeRecord {
   readonly #commit: GroupCommit
   readonly #cluster: ClusterView
-  readonly #startedMs: number
-  /**
-   * The longest time, in ms, for which a replica in this process can promise its master not to vote for another
-   * candidate. Such promises make up the master's lease.
-   */
-  readonly #promiseMs: number
   #record: NodeRecord
 
-  constructor(commit: GroupCommit, record: NodeRecord, cluster: ClusterView, promiseMs: number, nowMs: number) {
+  constructor({ commit, boot, cluster, options, turn, timers }: ClusterContext) {
     this.#commit = commit
-    this.#record = record
+    this.#record = boot.node
     this.#cluster = cluster
-    this.#promiseMs = promiseMs
-    this.#startedMs = nowMs
+    // After a restart, replicas wait for the stored `promiseMs` before they vote, so that they break no master's lease.
+    // It may fall to this process's value once the promises of the last process have expired.
+    const promiseMs = promiseMsOf(options.tuning)
+    const timer = timers.add('lower the lease promise', (nowMs) => {
+      if (cluster.clusterId === undefined) timer.start(nowMs + promiseMs, DEFERRABLE)
+      else this.update({ promiseMs })
+    })
+    if (boot.node.promiseMs > promiseMs) timer.start(turn.nowMs + boot.node.promiseMs + 1, DEFERRABLE)
   }
 
   get now(): NodeRecord {
@@ -45,15 +48,5 @@ export class OwnNodeRecord {
    */
   joinCluster(place: { readonly clusterId: ClusterId; readonly memberId: MemberId | undefined }): void {
     this.#commit.put(nodeKey(), encodeNodeRecord({ ...this.#record, ...place }))
-  }
-
-  /**
-   * Lowers the stored `promiseMs` to this process's value, once all leases granted before the restart have expired.
-   * `promiseMs` is how long replicas wait after a restart before they vote, so that they break no master's lease.
-   */
-  tick(nowMs: number): void {
-    const { promiseMs } = this.#record
-    if (promiseMs > this.#promiseMs && nowMs > this.#startedMs + promiseMs && this.#cluster.clusterId !== undefined)
-      this.update({ promiseMs: this.#promiseMs })
   }
 }

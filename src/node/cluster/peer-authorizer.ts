@@ -22,11 +22,6 @@ import type { LocalPeers } from './local-peers.ts'
  * clients' requests.
  */
 const FORMER_MEMBER_GRACE_MS = 60_000
-/**
- * How often the accepted peers are checked again, in ms. Invites expire, and so do the permissions of former members.
- */
-const CHECK_EVERY_MS = 1000
-
 const FORGED = `the invite is forged, or was not signed for this node: ${NEW_INVITE_ADVICE}`
 const SECRET_ADVICE =
   'give all nodes the same secret, with --secret-file or cluster.secret (docs/how-to/secret-rotation.md)'
@@ -52,7 +47,6 @@ export class PeerAuthorizer {
   readonly #formerMembers = new Map<PeerId, number>()
   /** The connected members without replicas whose invites were valid at the last check. */
   readonly #invited = new Set<PeerId>()
-  #checkAtMs = 0
 
   /** @param invite the invite with which this node was started */
   constructor(
@@ -83,7 +77,7 @@ export class PeerAuthorizer {
   }
 
   /** Whether there are peers that need an invite. */
-  #isRestricted(map: ClusterMap | undefined): boolean {
+  isRestricted(map: ClusterMap | undefined): boolean {
     return isClosed(map) || this.#node.options.isGuarded === true
   }
 
@@ -110,7 +104,7 @@ export class PeerAuthorizer {
    * @returns the members whose nodes `map` has revoked
    */
   onMapChanged(before: ClusterMap, map: ClusterMap): MemberId[] {
-    if (!this.#isRestricted(map) || (before.members === map.members && before.admission === map.admission)) return []
+    if (!this.isRestricted(map) || (before.members === map.members && before.admission === map.admission)) return []
     const { nowMs } = this.#node.turn
     for (const [peer, untilMs] of this.#formerMembers) if (untilMs <= nowMs) this.#formerMembers.delete(peer)
     // Removed members keep their permissions for a grace period, unless a recovery from quorum loss has removed them.
@@ -122,17 +116,6 @@ export class PeerAuthorizer {
     return before.members.flatMap(({ id, peer }) =>
       peer !== undefined && isRevoked(map, peer) && !isRevoked(before, peer) ? id : []
     )
-  }
-
-  /**
-   * Whether it is time to check again that the connected, accepted peers are still authorized. Returns true at most
-   * once every `CHECK_EVERY_MS`.
-   */
-  isCheckDue(): boolean {
-    const { nowMs } = this.#node.turn
-    if (nowMs < this.#checkAtMs || !this.#isRestricted(this.#node.cluster.map)) return false
-    this.#checkAtMs = nowMs + CHECK_EVERY_MS
-    return true
   }
 
   authorize(peer: PeerId, hello: Hello): AuthorizationResult {

@@ -3,6 +3,7 @@ import { NAMED_CLIENT_OVERHEAD_BYTES, NAMED_CLIENTS_SIZE_BYTES_MAX } from '../..
 import type { NamedClient } from '../../../protocols/cluster/index.ts'
 import type { NamedClientsReport } from '../../ports/index.ts'
 import { BroadcastRpc } from '../cluster/index.ts'
+import type { Timer } from '../timers.ts'
 import type { StatusContext } from './context.ts'
 import { selectMembersToSurvey } from './survey.ts'
 
@@ -25,8 +26,8 @@ export class ClientSurvey {
   readonly #rpc: BroadcastRpc<'clients'>
   /** The callers that wait for the next query of all members. A Redis connection has at most one. */
   #waiting: ClientsCallback[] = []
-  /** The earliest time for the next query of all members. Infinity while one is in progress. */
-  #nextRoundMs = -Infinity
+  readonly #timer: Timer
+  #isInFlight = false
 
   /** @param own lists this node's own Redis connections that have a name (`NodePorts.namedClients`) */
   constructor(node: StatusContext) {
@@ -37,34 +38,30 @@ export class ClientSurvey {
       everyMs: RETRY_EVERY_MS,
       callback: ({ bytesMax }, _from, reply) => reply({ clients: firstOf(node.ports.namedClients?.() ?? [], bytesMax) })
     })
-    node.calls.addTicks(this)
-  }
-
-  get nextDeadlineMs(): number {
-    return this.#waiting.length === 0 ? Infinity : this.#nextRoundMs
+    this.#timer = node.timers.add('survey clients', (nowMs) => this.#survey(nowMs))
   }
 
   /**
    * Requests the other members' named Redis connections.
    * @param callback receives the replies to a query that is sent after this call
    */
-  request(nowMs: number, callback: ClientsCallback): void {
+  request(_nowMs: number, callback: ClientsCallback): void {
     this.#waiting.push(callback)
-    this.tick(nowMs)
+    if (!this.#isInFlight) this.#timer.throttle(ROUND_EVERY_MS)
   }
 
-  tick(nowMs: number): void {
-    if (nowMs < this.nextDeadlineMs) return
+  #survey(nowMs: number): void {
     const { cluster, health, options } = this.#node
     const { map } = cluster
     const callers = this.#waiting
     this.#waiting = []
-    this.#nextRoundMs = Infinity
+    this.#isInFlight = true
     const awaited = new Set(map && selectMembersToSurvey(this.#node, 'members', map))
     const bytesMax = Math.min(NAMED_CLIENTS_SIZE_BYTES_MAX, Math.floor(ROUND_BYTES_MAX / awaited.size))
     const replies = new Map<MemberId, readonly NamedClient[]>()
     const end = (): void => {
-      this.#nextRoundMs = nowMs + ROUND_EVERY_MS
+      this.#isInFlight = false
+      if (this.#waiting.length > 0) this.#timer.throttle(ROUND_EVERY_MS)
       const members = (map?.members ?? []).map(({ id, name }) => ({ name, clients: replies.get(id) ?? [] }))
       for (const callback of callers) callback({ ownName: options.name, members })
     }

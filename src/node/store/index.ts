@@ -2,7 +2,6 @@
 import { Prng } from '../../base/index.ts'
 import type { PartitionId, PeerId } from '../../base/index.ts'
 import type { ClusterParts } from '../cluster/index.ts'
-import type { PeriodicPart } from '../environment.ts'
 import type { StoreContext } from './context.ts'
 import { ExpiryIndexReader } from './operations/expiry/expiry-index-reader.ts'
 import { ExpiryReaper } from './operations/expiry/expiry-reaper.ts'
@@ -56,8 +55,6 @@ export interface StoreParts extends Pick<CallContext, 'gateway' | 'responses' | 
   readonly pubsub: PubSub
   /** Notified in this order, after membership and the replicas have handled the event. */
   readonly peerListeners: readonly PeerListener[]
-  /** The periodic parts that drop what scans and exports have left behind, and those that do work of their own. */
-  readonly periodic: { readonly cleanup: readonly PeriodicPart[]; readonly background: readonly PeriodicPart[] }
   /** The partitions of this node's masters whose requests wait for a long program. */
   busyPartitions(): readonly PartitionId[]
   /** Routes the requests of this turn, and submits them: one log entry and one read index per partition. */
@@ -80,7 +77,14 @@ export function createStore(
   const scanCursors = new ScanCursorTable(needs, calls, gateway)
   const exportRegistry = new ExportRegistry(needs)
   const exportCalls = new ExportCallHandler(needs, calls, gateway, exportRegistry)
-  const context = { ...needs, gateway, responses, meter, scanCursors, listings: new ListingScheduler(cluster) }
+  const context = {
+    ...needs,
+    gateway,
+    responses,
+    meter,
+    scanCursors,
+    listings: new ListingScheduler(cluster, needs.timers)
+  }
   const storeCalls = new StoreCallDispatcher(context, readOptimistically, () => pubsub.reportLoss())
   const { blocked, batcher } = storeCalls
   const claims = new ClaimConfirmer(needs, calls, gateway, blocked)
@@ -90,7 +94,10 @@ export function createStore(
     ...transactions.busyPartitions
   ]
   const receivedRequests = new PeerRequestHandler(needs, scanCursors, exportRegistry, blocked, busyPartitions)
-  const reaper = new ExpiryReaper(needs, new WatchedKeysRpc(needs, calls, watches))
+  // These three run on their timers alone.
+  new ExpiryIndexReader(needs)
+  new GarbageCollector(context)
+  new ExpiryReaper(needs, new WatchedKeysRpc(needs, calls, watches))
   return {
     context,
     gateway,
@@ -105,16 +112,6 @@ export function createStore(
     watchUpdates: new WatchUpdateForwarder(needs, calls, ports.onWatchUpdate),
     pubsub,
     peerListeners: [gateway, watches, pubsub.links, receivedRequests],
-    periodic: {
-      cleanup: [scanCursors.lookups, exportRegistry, context.listings, listingCache, exportCalls.fetching],
-      background: [
-        storeCalls.lostMessages,
-        claims.requests,
-        new ExpiryIndexReader(needs),
-        new GarbageCollector(context),
-        reaper
-      ]
-    },
     busyPartitions,
     submit(nowMs) {
       blocked.sendClaims()

@@ -4,6 +4,7 @@ import { FROM_MEMBERS } from '../../../src/node/cluster/calls/rpc-dispatcher.ts'
 import { CoordinatorRpc } from '../../../src/node/cluster/calls/coordinator-rpc.ts'
 import { createIdGenerator, PendingCallTable } from '../../../src/node/cluster/calls/pending-call-table.ts'
 import type { Schedule } from '../../../src/node/cluster/calls/pending-call-table.ts'
+import { Timers } from '../../../src/node/timers.ts'
 import { peerOf } from '../../core/cluster-map/harness.ts'
 import { expect, suite } from '../../harness.ts'
 import { fakeCalls } from '../fake-context.ts'
@@ -14,7 +15,8 @@ import { fakeCalls } from '../fake-context.ts'
  */
 function historyOf(startMode: Schedule['startMode'], everyMs: number): string {
   const history: string[] = []
-  const calls = new PendingCallTable({ nextId: createIdGenerator(7), everyMs, startMode })
+  const timers = new Timers()
+  const calls = new PendingCallTable('calls', timers, { nextId: createIdGenerator(7), everyMs, startMode })
   calls.open(
     {
       deadlineMs: 250,
@@ -24,7 +26,7 @@ function historyOf(startMode: Schedule['startMode'], everyMs: number): string {
     0
   )
   history.push('opened')
-  while (calls.count > 0) calls.tick(calls.nextDeadlineMs)
+  while (calls.count > 0) timers.run(timers.nextDeadlineMs)
   return history.join(', ')
 }
 
@@ -54,7 +56,7 @@ suite('calls between nodes', ({ test }) => {
     })
     const rejections: unknown[] = []
     rpc.request({ file: undefined }, 1000, 0, (found) => rejections.push(found?.rejection))
-    calls.tick(0)
+    calls.timers.run(0)
     const { id } = sent[0] as { readonly id: number }
     const reply = (from: number, replyId: number, rejection: string): void =>
       calls.step(peerOf(from), { kind: 'settings-reply', id: replyId, epoch: toEpoch(1), requests: [], rejection }, 1)

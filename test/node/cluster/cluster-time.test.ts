@@ -3,6 +3,7 @@ import type { Logger } from '../../../src/base/index.ts'
 import { ClusterTime, trustedMedian } from '../../../src/node/cluster/cluster-time.ts'
 import { defaultTuning } from '../../../src/ports/index.ts'
 import type { TimeReport } from '../../../src/ports/index.ts'
+import { Timers } from '../../../src/node/timers.ts'
 import { TRUE_TIME_START_MS } from '../../../sim/world/node-clock.ts'
 import type { World } from '../../../sim/world/world.ts'
 import { expect, suite } from '../../harness.ts'
@@ -187,7 +188,12 @@ suite('the estimate of the time', ({ test }) => {
 
   test('ignores a response that took more than two seconds, or whose request time is in the future', () => {
     const counts = [7999, 8000, 10_001].map((requestedMs) => {
-      const time = new ClusterTime({ offsetMs: () => 0 }, silentLogger, { peer: peerId(0), tuning: defaultTuning })
+      const time = new ClusterTime(
+        { offsetMs: () => 0 },
+        silentLogger,
+        { peer: peerId(0), tuning: defaultTuning },
+        new Timers()
+      )
       time.recordReading(peerId(1), { requestedMs, clockMs: HOUR_MS }, 10_000)
       return time.readingCount
     })

@@ -46,6 +46,15 @@ async function restart(world: World, name: string, knownClusterVersion: number):
   await waitUntilReady(world, name)
 }
 
+/** Does not wait for the last node to be ready, by when all three may have promised. */
+async function upgradeUntilFirstPromise(world: World): Promise<void> {
+  for (const name of 'ab') await restart(world, name, KNOWN)
+  world.crash('c')
+  world.node('c').knownClusterVersion = KNOWN
+  world.start('c')
+  expect.ok(await world.until(() => ['a', 'b', 'c'].some((name) => hasPromised(world, name)), 10_000))
+}
+
 /**
  * Adds the nodes of a configuration file, and starts those in `started`. Nodes given in upper case support only cluster
  * version 1.
@@ -158,8 +167,7 @@ suite('the cluster version in an upgrade', ({ test }) => {
 
   test('does not rise past a member that is downgraded after the others have promised', async () => {
     const world = await oldCluster('race')
-    for (const name of 'abc') await restart(world, name, KNOWN)
-    expect.ok(await world.until(() => ['a', 'b', 'c'].some((name) => hasPromised(world, name)), 10_000))
+    await upgradeUntilFirstPromise(world)
     const late = ['a', 'b', 'c'].find((name) => !hasPromised(world, name)) ?? ''
     world.crash(late, 'everything')
     await restart(world, late, 1)
@@ -175,8 +183,7 @@ suite('the cluster version in an upgrade', ({ test }) => {
 
   test('does not rise while the promise of a running member is not on its disk', async () => {
     const world = await oldCluster('stalled')
-    for (const name of 'abc') await restart(world, name, KNOWN)
-    expect.ok(await world.until(() => ['a', 'b', 'c'].some((name) => hasPromised(world, name)), 10_000))
+    await upgradeUntilFirstPromise(world)
     const { disk } = world.node(['a', 'b', 'c'].find((name) => !hasPromised(world, name)) ?? '')
     disk.stall(true)
     await world.run(1500)

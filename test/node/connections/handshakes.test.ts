@@ -4,6 +4,7 @@ import { HandshakeManager } from '../../../src/node/cluster/connections/handshak
 import type { ClusterMessage } from '../../../protocols/cluster/index.ts'
 import { clusterIdOf, peerOf } from '../../core/cluster-map/harness.ts'
 import type { Hello } from '../../../src/node/cluster/connections/link.ts'
+import { Timers } from '../../../src/node/timers.ts'
 import { expect, suite } from '../../harness.ts'
 import { fake } from '../fake-context.ts'
 
@@ -18,8 +19,10 @@ class HandshakeNode {
   readonly members = new Set<PeerId>()
   readonly said: Array<readonly [PeerId, ClusterMessage]> = []
   readonly hungUp: PeerId[] = []
+  readonly timers = new Timers()
   readonly handshakes = new HandshakeManager(
     {
+      timers: this.timers,
       outbox: fake({
         cluster: (peer, message) => {
           this.said.push([peer, message])
@@ -89,7 +92,7 @@ suite('handshakes', ({ test }) => {
     expect.is(handshakes.isAccepted(node3), false)
     node.members.add(self)
     handshakes.onMapChanged(20)
-    handshakes.tick(1000)
+    node.timers.run(1000)
     expect.equal(node.hungUp, [node3])
     handshakes.onDisconnected(node3)
     handshakes.onConnected(node3, 1100)
@@ -149,7 +152,7 @@ suite('handshakes', ({ test }) => {
       node.hungUp.length = 0
       for (let nowMs = atMs - 2000; nowMs <= atMs; nowMs += 500) {
         handshakes.hello(node3, foreign, nowMs)
-        handshakes.tick(nowMs)
+        node.timers.run(nowMs)
       }
       return [...new Set(node.hungUp)]
     }
@@ -166,7 +169,7 @@ suite('handshakes', ({ test }) => {
     node.members.add(self).add(node3)
     const saidSince = (nowMs: number): readonly string[] => {
       node.said.length = 0
-      handshakes.tick(nowMs)
+      node.timers.run(nowMs)
       return node.said.map(([, { kind }]) => kind)
     }
     handshakes.onConnected(node3, 0)

@@ -55,6 +55,7 @@ class MapChangeCluster {
     const changes = new MapChangeProposer(
       fakeContext({
         cluster: this,
+        timers: calls.timers,
         health: {
           get absentMapVoters() {
             return absentMapVoters()
@@ -91,6 +92,10 @@ class MapChangeCluster {
     return changes
   }
 
+  timersAt(number: number) {
+    return this.calls.get(this.at(number))!.timers
+  }
+
   deliver(nowMs: number): void {
     for (const { from, to, message } of this.sent.splice(0)) {
       const target = this.at([1, 2, 3, 4].find((number) => peerOf(number) === to)!)
@@ -107,7 +112,7 @@ class MapChangeCluster {
     this.at(at).request({ kind: 'leave', member: toMemberId(member) }, { timeoutMs }, 0, (response) => {
       responses.push(response)
     })
-    this.at(at).tick(0)
+    this.timersAt(at).run(0)
     return { responses }
   }
 }
@@ -118,11 +123,11 @@ suite('map changes that clients request', ({ test }) => {
     const { responses } = nodes.requestLeave(4, 2)
     nodes.deliver(1)
     expect.equal(nodes.proposed, [{ kind: 'leave', member: 2 }])
-    nodes.at(1).tick(400)
+    nodes.timersAt(1).run(400)
     nodes.deliver(400)
     expect.equal(responses, [])
     nodes.commit()
-    nodes.at(1).tick(800)
+    nodes.timersAt(1).run(800)
     nodes.deliver(800)
     expect.equal(responses, [{ kind: 'done' }])
   })
@@ -132,12 +137,12 @@ suite('map changes that clients request', ({ test }) => {
     const { responses } = nodes.requestLeave(4, 2)
     for (const nowMs of [0, 300, 600]) {
       nodes.deliver(nowMs)
-      nodes.at(4).tick(nowMs + 300)
+      nodes.timersAt(4).run(nowMs + 300)
     }
     expect.is(nodes.proposed.length, 1)
     nodes.commit()
     nodes.coordinator = 3
-    nodes.at(4).tick(1200)
+    nodes.timersAt(4).run(1200)
     nodes.deliver(1200)
     nodes.deliver(1201)
     expect.equal(responses, [{ kind: 'done' }])
@@ -149,7 +154,7 @@ suite('map changes that clients request', ({ test }) => {
       const { responses } = nodes.requestLeave(requested, 2, 60_000)
       for (let nowMs = 0; nowMs <= 60_000; nowMs += 300) {
         nodes.deliver(nowMs)
-        for (const number of [1, 4]) nodes.at(number).tick(nowMs)
+        for (const number of [1, 4]) nodes.timersAt(number).run(nowMs)
       }
       expect.equal(responses, [{ kind: 'timeout', unchanged: false }])
     }
@@ -159,7 +164,7 @@ suite('map changes that clients request', ({ test }) => {
     const nodes = new MapChangeCluster()
     const { responses } = nodes.requestLeave(1, 2)
     nodes.commit()
-    nodes.at(1).tick(300)
+    nodes.timersAt(1).run(300)
     expect.equal(responses, [{ kind: 'done' }])
     expect.is(nodes.sent.length, 0)
   })
@@ -185,11 +190,11 @@ suite('map changes that clients request', ({ test }) => {
     nodes.at(1).request({ kind: 'stay', member: toMemberId(2) }, { timeoutMs: 5000 }, 0, (response) => {
       responses.push(response)
     })
-    nodes.at(1).tick(0)
+    nodes.timersAt(1).run(0)
     expect.equal(responses, [])
     nodes.map = applyMapCommand(nodes.map, { kind: 'leave', member: toMemberId(2) }).map
     nodes.isMapOutdated = false
-    nodes.at(1).tick(300)
+    nodes.timersAt(1).run(300)
     expect.equal(nodes.proposed, [{ kind: 'stay', member: 2 }])
   })
 
@@ -199,7 +204,7 @@ suite('map changes that clients request', ({ test }) => {
     const { responses } = nodes.requestLeave(4, 2)
     for (const nowMs of [300, 600]) {
       nodes.deliver(nowMs)
-      nodes.at(4).tick(nowMs)
+      nodes.timersAt(4).run(nowMs)
     }
     expect.is(nodes.proposed.length, 0)
     nodes.isOpen = false
@@ -213,9 +218,9 @@ suite('map changes that clients request', ({ test }) => {
     nodes.coordinator = undefined
     nodes.isUndecidable = true
     const { responses } = nodes.requestLeave(4, 2, 60_000)
-    nodes.at(4).tick(2900)
+    nodes.timersAt(4).run(2900)
     expect.equal(responses, [], 'they may return')
-    nodes.at(4).tick(3200)
+    nodes.timersAt(4).run(3200)
     expect.equal(responses, [{ kind: 'timeout', unchanged: false }])
   })
 
@@ -224,7 +229,7 @@ suite('map changes that clients request', ({ test }) => {
     nodes.coordinator = undefined
     nodes.isAlone = true
     const { responses } = nodes.requestLeave(4, 2, 1000)
-    nodes.at(4).tick(1200)
+    nodes.timersAt(4).run(1200)
     expect.equal(responses, [{ kind: 'timeout', unchanged: true }])
   })
 
@@ -232,9 +237,9 @@ suite('map changes that clients request', ({ test }) => {
     const nodes = new MapChangeCluster()
     nodes.coordinator = undefined
     const { responses } = nodes.requestLeave(4, 2, 1000)
-    for (let nowMs = 300; nowMs <= 1200; nowMs += 300) nodes.at(4).tick(nowMs)
+    for (let nowMs = 300; nowMs <= 1200; nowMs += 300) nodes.timersAt(4).run(nowMs)
     expect.equal(responses, [{ kind: 'timeout', unchanged: false }])
-    expect.is(nodes.at(4).nextDeadlineMs, Infinity)
+    expect.is(nodes.timersAt(4).nextDeadlineMs, Infinity)
     const many = Array.from({ length: 65 }, () => nodes.requestLeave(4, 2).responses)
     expect.equal(
       many.map((each) => each.length),
@@ -251,7 +256,7 @@ suite('map changes that clients request', ({ test }) => {
     nodes.restart(4)
     const { responses } = nodes.requestLeave(4, 3)
     nodes.sent.length = 0
-    nodes.at(1).tick(300) // node 1 responds to the request of node 4's earlier process
+    nodes.timersAt(1).run(300) // node 1 responds to the request of node 4's earlier process
     nodes.deliver(300)
     expect.equal(responses, [])
   })

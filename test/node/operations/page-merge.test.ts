@@ -12,6 +12,7 @@ import {
 } from '../../../src/node/store/operations/scans/scan-cursor.ts'
 import type { ScanParameters } from '../../../src/node/store/operations/scans/scan-cursor.ts'
 import type { CacheScope } from '../../../src/node/store/operations/scans/cached-range.ts'
+import { Timers } from '../../../src/node/timers.ts'
 import type { FoundKey, KeySpan } from '../../../protocols/kv/index.ts'
 import { expect, suite } from '../../harness.ts'
 
@@ -198,7 +199,7 @@ suite('ListingCache', ({ test }) => {
   test('has exactly the keys of its span, whatever is written while the disk is read and afterwards', () => {
     const random = new Prng('stretches')
     for (let round = 0; round < 120; round++) {
-      const cache = new ListingCache(1e6)
+      const cache = new ListingCache(1e6, new Timers())
       const writeBuffer = new WriteBuffer(0, cache)
       const reverse = round % 2 === 1
       const model = new Map<Buffer, number | undefined>()
@@ -236,7 +237,7 @@ suite('ListingCache', ({ test }) => {
   })
 
   test('is invalidated with the write buffer, including a range that is being read', () => {
-    const cache = new ListingCache(10_000)
+    const cache = new ListingCache(10_000, new Timers())
     const writeBuffer = new WriteBuffer(0, cache)
     keep(cache, 'a')
     keep(cache, 'c', () => {
@@ -246,7 +247,8 @@ suite('ListingCache', ({ test }) => {
   })
 
   test('drops an unused cached range if its memory is full, all after a while, and keys that are written but not read', () => {
-    const cache = new ListingCache(2000)
+    const timers = new Timers()
+    const cache = new ListingCache(2000, timers)
     for (const prefix of 'ace')
       keep(cache, prefix, () => {
         isKept(cache, 'a')
@@ -255,8 +257,8 @@ suite('ListingCache', ({ test }) => {
       ['a', 'c', 'e'].map((prefix) => isKept(cache, prefix)),
       [true, false, true]
     )
-    for (const nowMs of [0, 60_000]) cache.tick(nowMs)
-    expect.is(cache.nextDeadlineMs, Infinity)
+    for (const nowMs of [0, 60_000]) timers.run(nowMs)
+    expect.is(timers.nextDeadlineMs, Infinity)
     const writeBuffer = new WriteBuffer(0, cache)
     keep(cache, 'b')
     for (let count = 1; count < 1100; count++) write(writeBuffer, Buffer.from('b1'), count)

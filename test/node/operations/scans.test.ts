@@ -15,6 +15,7 @@ import type {
   ScanRequest,
   StoreOptions
 } from '../../../src/ports/index.ts'
+import { Timers } from '../../../src/node/timers.ts'
 import type {
   CountQuery,
   Expiry,
@@ -718,7 +719,7 @@ suite('a clear', ({ test }) => {
     const parts = {
       cluster: { map: mapOn(await filledWorld(), 'a') },
       gateway: { command },
-      listings: new ListingScheduler(fake({ map: undefined })),
+      listings: new ListingScheduler(fake({ map: undefined }), new Timers()),
       turn: { nowMs: 0 }
     } as unknown as CallContext
     const response = await new Promise((resolve) => {
@@ -774,7 +775,7 @@ suite('a count', ({ test }) => {
     const parts = {
       cluster: { map: mapOn(await filledWorld(), 'a') },
       gateway: { query },
-      listings: new ListingScheduler(fake({ map: undefined })),
+      listings: new ListingScheduler(fake({ map: undefined }), new Timers()),
       turn: { nowMs: 0 }
     } as unknown as CallContext
     expect.equal(

@@ -19,7 +19,7 @@ export interface Poll<Name extends RpcName> {
   readonly deadlineMs: number
   /** The members that have not replied yet. The poll ends when this is empty. */
   readonly awaited: Set<MemberId>
-  /** Checked at every tick: whether to stop waiting for a member. */
+  /** Checked in every turn: whether to stop waiting for a member. */
   readonly shouldStopWaiting?: (member: MemberId) => boolean
   /**
    * Calls `send` for each member to which the request has to be sent or resent now. `send` returns false if there is no
@@ -48,8 +48,12 @@ export class BroadcastRpc<Name extends RpcName> {
     this.#calls = calls
     this.#name = name
     const nextId = createIdGenerator(new Prng(`${node.options.seed}/${name}`).uint32() + 1)
-    this.#open = new PendingCallTable({ nextId, startMode: 'at-once', ...declared })
-    calls.addTicks(this)
+    this.#open = new PendingCallTable(name, calls.timers, {
+      nextId,
+      startMode: 'at-once',
+      ...declared,
+      shouldAbort: awaitsNobody
+    })
     calls.onRequest(name, declared, declared.callback)
     calls.onReply(name, (reply, member, nowMs) => {
       const poll = this.#open.get(reply.id)?.poll
@@ -72,14 +76,6 @@ export class BroadcastRpc<Name extends RpcName> {
     const id = this.#open.open({ deadlineMs: poll.deadlineMs, attempt, abort: (atMs) => poll.end(atMs), poll }, nowMs)
     if (poll.awaited.size === 0) this.#open.close(id)?.poll.end(nowMs)
     return id
-  }
-
-  get nextDeadlineMs(): number {
-    return this.#open.nextDeadlineMs
-  }
-
-  tick(nowMs: number): void {
-    this.#open.tick(nowMs, awaitsNobody)
   }
 }
 

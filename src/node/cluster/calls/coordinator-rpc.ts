@@ -40,8 +40,7 @@ export class CoordinatorRpc<Name extends RpcName> {
     this.#calls = calls
     this.#name = name
     this.#declared = declared
-    this.#open = new PendingCallTable(coordinatorSchedule(random))
-    calls.addTicks(this.#open)
+    this.#open = new PendingCallTable(name, calls.timers, coordinatorSchedule(random))
     calls.onRequest(name, declared, declared.respond)
     calls.onReply(name, (reply) => this.#open.close(reply.id)?.callback(reply))
   }

@@ -21,11 +21,11 @@ interface PeerRequest extends Call {
 
 /**
  * Tracks this node's pending requests to specific peers. They use the same streams as the client requests that
- * `Gateway` forwards, so their ids must come from the gateway's id generator. The owner must call `tick`.
+ * `Gateway` forwards, so their ids must come from the gateway's id generator.
  */
 export class PeerRequestTable extends PendingCallTable<PeerRequest> {
-  constructor(calls: RpcDispatcher, ids: { nextId(): number }, everyMs: number) {
-    super({ nextId: () => ids.nextId(), everyMs, startMode: 'at-once' })
+  constructor(name: string, calls: RpcDispatcher, ids: { nextId(): number }, everyMs: number) {
+    super(name, calls.timers, { nextId: () => ids.nextId(), everyMs, startMode: 'at-once' })
     calls.addResponses(this)
   }
 

@@ -1,21 +1,22 @@
+import type { Timer, Timers } from '../../timers.ts'
+
 /** The retry schedule and the id generator for the calls of one kind. */
-export interface Schedule {
+export interface Schedule<Kept extends Call = Call> {
   readonly nextId: () => number
   /** Milliseconds between two attempts. Infinity if a call is sent only once. */
   readonly everyMs: number
   /**
    * When the first attempt of a call is made:
    * - `at-once`: when the call is opened.
-   * - `at-tick`: at the next tick.
-   * - `in-rounds`: all pending calls are attempted together, in rounds. Opening a call makes a round begin at the next
-   * tick. Deadlines are only noticed in a round.
+   * - `at-tick`: when the timers next run.
+   * - `in-rounds`: all pending calls are attempted together, in rounds. Opening a call makes a round due.
+   * Deadlines are only noticed in a round.
    */
   readonly startMode: 'at-once' | 'at-tick' | 'in-rounds'
-  /**
-   * With the `startMode` `in-rounds`, all pending calls are attempted together at intervals. This is called before each
-   * such round, even if no call is pending.
-   */
+  /** Called before each round, even if no call is pending. */
   readonly beforeRound?: (nowMs: number) => void
+  /** Selects calls to abort before their deadlines. It is checked in every turn. */
+  readonly shouldAbort?: (call: Kept) => boolean
 }
 
 /** A pending RPC. */
@@ -41,48 +42,32 @@ export function createIdGenerator(first: number): () => number {
 
 /** The pending calls of one kind: gives each an id, and retries it until it is closed or times out. */
 export class PendingCallTable<Kept extends Call = Call> {
-  readonly #schedule: Schedule
+  readonly #schedule: Schedule<Kept>
+  readonly #timer: Timer
   readonly #open = new Map<number, { readonly call: Kept; dueMs: number }>()
-  #roundMs = Infinity
 
-  constructor(schedule: Schedule) {
+  constructor(name: string, timers: Timers, schedule: Schedule<NoInfer<Kept>>) {
     this.#schedule = schedule
+    this.#timer = timers.add(`retry ${name}`, (nowMs) => this.#retry(nowMs))
   }
 
   get count(): number {
     return this.#open.size
   }
 
-  get nextDeadlineMs(): number {
-    if (this.#open.size === 0) return Infinity
-    if (this.#schedule.startMode === 'in-rounds') return this.#roundMs
-    return Math.min(...[...this.#open.values()].map(({ dueMs }) => dueMs))
+  /** In start mode `in-rounds`: makes the next round due by `atMs`. */
+  expedite(atMs: number): void {
+    this.#timer.startBy(atMs)
   }
 
-  /**
-   * In start mode `in-rounds`, all pending calls are sent together, periodically. This is the time of the next such
-   * round, which is scheduled even if no call is pending.
-   */
-  get nextRoundMs(): number {
-    return this.#roundMs
-  }
-
-  /** In start mode `in-rounds`, in which all pending calls are attempted together: makes the next round due now. */
-  expedite(nowMs: number): void {
-    this.#roundMs = Math.min(this.#roundMs, nowMs)
-  }
-
-  /**
-   * Registers a new outgoing RPC. Its first attempt is made at once or at the next tick, depending on
-   * `Schedule.startMode`.
-   * @returns the call's id
-   */
+  /** Registers a new outgoing RPC, and returns its id. */
   open(call: Kept, nowMs: number): number {
     const { nextId, startMode } = this.#schedule
     const id = nextId()
-    this.#open.set(id, { call, dueMs: startMode === 'at-once' ? this.#nextAttemptMs(call, nowMs) : nowMs })
+    const dueMs = startMode === 'at-once' ? this.#nextAttemptMs(call, nowMs) : nowMs
+    this.#open.set(id, { call, dueMs })
+    this.#retryBy(dueMs, nowMs)
     if (startMode === 'at-once') call.attempt(id, nowMs)
-    else if (startMode === 'in-rounds') this.#roundMs = nowMs
     return id
   }
 
@@ -97,29 +82,27 @@ export class PendingCallTable<Kept extends Call = Call> {
   close(id: number): Kept | undefined {
     const call = this.get(id)
     this.#open.delete(id)
+    if (this.#open.size === 0 && this.#schedule.beforeRound === undefined) this.#timer.stop()
     return call
   }
 
-  /**
-   * Retries the calls that are due, and aborts those whose deadlines have passed.
-   * @param shouldAbort selects the calls to abort before their deadlines
-   */
-  tick(nowMs: number, shouldAbort?: (call: Kept) => boolean): void {
-    const { startMode, everyMs, beforeRound } = this.#schedule
-    if (startMode === 'in-rounds') {
-      if (nowMs < this.#roundMs) return
-      this.#roundMs = nowMs + everyMs
-      beforeRound?.(nowMs)
-    }
-    if (this.#open.size === 0) return
+  /** Retries the calls that are due, and aborts those whose deadlines have passed. */
+  #retry(nowMs: number): void {
+    const { startMode, everyMs, beforeRound, shouldAbort } = this.#schedule
+    beforeRound?.(nowMs)
     for (const [id, entry] of this.#open) {
       const { call } = entry
       if (shouldAbort?.(call) === true || nowMs >= call.deadlineMs) this.close(id)?.abort(nowMs)
       else if (startMode === 'in-rounds' || nowMs >= entry.dueMs) {
-        entry.dueMs = this.#nextAttemptMs(call, nowMs)
+        entry.dueMs = startMode === 'in-rounds' ? nowMs + everyMs : this.#nextAttemptMs(call, nowMs)
         call.attempt(id, nowMs)
       }
     }
+    for (const { dueMs } of this.#open.values()) this.#retryBy(dueMs, nowMs)
+  }
+
+  #retryBy(dueMs: number, nowMs: number): void {
+    this.#timer.startBy(this.#schedule.shouldAbort === undefined ? dueMs : Math.min(dueMs, nowMs), dueMs)
   }
 
   #nextAttemptMs({ deadlineMs }: Call, nowMs: number): number {

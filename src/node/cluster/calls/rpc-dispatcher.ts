@@ -6,6 +6,7 @@ import { COSTLY_KINDS } from '../cluster.ts'
 import { PeerRateLimiter } from '../connections/peer-rate-limiter.ts'
 import type { PeersContext } from '../peers/context.ts'
 import type { MemberHealth } from '../peers/member-health.ts'
+import type { Timers } from '../../timers.ts'
 
 type Kind = RpcMessage['kind']
 type MessageOf<Of extends string> = Extract<RpcMessage, { readonly kind: Of }>
@@ -45,26 +46,20 @@ export type RpcHandler<Name extends RpcName, From> = (
 
 type Handler<Message> = (message: Message, from: PeerId, nowMs: number) => void
 
-interface Tickable {
-  tick(nowMs: number): void
-  readonly nextDeadlineMs: number
-}
+type RpcContext = Pick<PeersContext, 'options' | 'outbox' | 'cluster' | 'timers'> & { readonly health: MemberHealth }
 
-type RpcContext = Pick<PeersContext, 'options' | 'outbox' | 'cluster'> & { readonly health: MemberHealth }
-
-/**
- * Dispatches the messages of other nodes to registered handlers, and drives the retries of this node's RPCs
- * (`DESIGN.md`, "Calls between nodes").
- */
+/** Dispatches the messages of other nodes to registered handlers (`DESIGN.md`, "Calls between nodes"). */
 export class RpcDispatcher {
   readonly limits: PeerRateLimiter
+  /** For the retries of this node's RPCs. */
+  readonly timers: Timers
   readonly #node: RpcContext
   readonly #handlers = new Map<string, Access & { readonly handle: Handler<never> }>()
-  readonly #ticking: Tickable[] = []
   readonly #waiting: Array<{ onResponse(from: PeerId, response: KvResponseMessage): boolean }> = []
 
   constructor(node: RpcContext) {
     this.#node = node
+    this.timers = node.timers
     this.limits = new PeerRateLimiter(node.cluster)
   }
 
@@ -123,14 +118,6 @@ export class RpcDispatcher {
     this.#handlers.set(kind, { ...access, handle })
   }
 
-  /**
-   * Registers a table of pending calls, so that its `tick` runs at each tick of this dispatcher. Tables are ticked in
-   * the order of registration.
-   */
-  addTicks(calls: Tickable): void {
-    this.#ticking.push(calls)
-  }
-
   /** Registers a table of pending calls, so that it is offered the responses that arrive on the key-value streams. */
   addResponses(calls: { onResponse(from: PeerId, response: KvResponseMessage): boolean }): void {
     this.#waiting.push(calls)
@@ -157,16 +144,6 @@ export class RpcDispatcher {
   onResponse(from: PeerId, response: KvResponseMessage): boolean {
     for (const calls of this.#waiting) if (calls.onResponse(from, response)) return true
     return false
-  }
-
-  tick(nowMs: number): void {
-    for (const calls of this.#ticking) calls.tick(nowMs)
-  }
-
-  get nextDeadlineMs(): number {
-    let nextMs = Infinity
-    for (const calls of this.#ticking) nextMs = Math.min(nextMs, calls.nextDeadlineMs)
-    return nextMs
   }
 }
 

@@ -7,6 +7,7 @@ import type { Effects, NodeOptions, TransportReader, Turn } from '../../../ports
 import type { Hello, KnownBefore, Link, MemberWithoutReplicas } from './link.ts'
 import type { Outbox } from './outbox.ts'
 import { describeStaleDisk } from '../../partitions/index.ts'
+import type { Timer, Timers } from '../../timers.ts'
 import { hangUpGraceMs } from './hang-up-grace.ts'
 
 /**
@@ -104,6 +105,7 @@ export interface HandshakeParts {
   readonly transport: TransportReader
   readonly effects: Effects
   readonly turn: Turn
+  readonly timers: Timers
   readonly events: {
     /** A peer's handshake names another cluster than this node's. The peer may be rejected afterwards. */
     onForeignPeer(peer: PeerId, hello: Hello): void
@@ -143,8 +145,8 @@ export class HandshakeManager {
    * to identify the original disk. Keeps the same mark from being broadcast twice.
    */
   readonly #copied = new Map<PeerId, number>()
-  /** The time at which `tick` next checks the connections, or Infinity if no connection needs a check. */
-  #checkAtMs = Infinity
+  /** Runs while a connection needs a check. */
+  readonly #timer: Timer
 
   /** @param known the records about other nodes that earlier processes of this node have stored */
   constructor(
@@ -154,6 +156,7 @@ export class HandshakeManager {
   ) {
     this.#parts = parts
     this.#options = options
+    this.#timer = parts.timers.add('check handshakes', (nowMs) => this.#check(nowMs))
     for (const [peer, { heardBatch, mark, rolledBack }] of known) {
       this.#heard.set(peer, heardBatch)
       if (mark !== undefined) this.#marks.set(peer, mark)
@@ -163,10 +166,6 @@ export class HandshakeManager {
 
   get #clusterId(): Hello['clusterId'] {
     return this.#parts.cluster.introduction.clusterId
-  }
-
-  get nextDeadlineMs(): number {
-    return this.#checkAtMs
   }
 
   get linkCount(): number {
@@ -284,7 +283,7 @@ export class HandshakeManager {
       heardBefore: this.heardBatch(peer)
     }
     this.#links.set(peer, link)
-    this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + REPEAT_MS)
+    this.#timer.startBy(nowMs + REPEAT_MS)
     this.#introduce(peer, link, nowMs)
   }
 
@@ -302,16 +301,14 @@ export class HandshakeManager {
    * Until a member has accepted this process, the handshake is also repeated to accepted peers that have sent no
    * `welcome`. This node's last handshake or the `welcome` may have been lost.
    */
-  tick(nowMs: number): void {
-    if (nowMs < this.#checkAtMs) return
-    this.#checkAtMs = Infinity
+  #check(nowMs: number): void {
     const { clusterId } = this.#parts.cluster.introduction
     const { isWelcome } = this
     const graceMs = hangUpGraceMs(this.#parts.cluster.memberCount ?? 0)
     for (const [peer, link] of this.#links) {
       const { hello, sinceMs, accepted } = link
       if (accepted ? isWelcome || link.hasWelcomed : hello !== undefined && clusterId === undefined) continue
-      this.#checkAtMs = nowMs + REPEAT_MS
+      this.#timer.start(nowMs + REPEAT_MS)
       if (accepted) {
         this.#introduce(peer, link, nowMs)
         continue
@@ -328,7 +325,7 @@ export class HandshakeManager {
    * has changed, or its lineage.
    */
   repeatAll(nowMs: number): void {
-    this.#checkAtMs = nowMs + REPEAT_MS
+    this.#timer.start(nowMs + REPEAT_MS)
     for (const [peer, link] of this.#links) {
       link.sinceMs = nowMs
       this.#introduce(peer, link, nowMs)
@@ -467,12 +464,12 @@ export class HandshakeManager {
 
   /**
    * Closes the connection to a process that was rejected because of its disk or version, so that the right one can
-   * connect. The time limit for the handshake is shortened to `REJECTION_READ_MS`, after which `tick` closes the
+   * connect. The time limit for the handshake is shortened to `REJECTION_READ_MS`, after which `#check` closes the
    * connection.
    */
   #hangUpSoon(link: Link, nowMs: number): void {
     link.sinceMs = Math.min(link.sinceMs, nowMs + REJECTION_READ_MS - HANDSHAKE_MS_MAX)
-    this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + REJECTION_READ_MS)
+    this.#timer.startBy(nowMs + REJECTION_READ_MS)
   }
 
   /**

@@ -6,6 +6,7 @@ import type { Sighting } from '../../../../protocols/cluster/index.ts'
 import { UNEXPECTED_PEER } from '../../../ports/index.ts'
 import type { OtherCluster } from '../../../ports/index.ts'
 import type { Hello } from '../connections/link.ts'
+import { DEFERRABLE, type Timer } from '../../timers.ts'
 import type { PeersContext } from './context.ts'
 import type { PeerManager } from './peer-manager.ts'
 
@@ -42,8 +43,6 @@ type Seen = Omit<Sighting, 'agoMs'> & { seenMs: number }
  * and decides whether this node may serve beside them.
  */
 export class DuplicateClusterDetector {
-  /** No timer is needed: `tick` is called at least once a second anyway. */
-  readonly nextDeadlineMs = Infinity
   readonly #node: PeersContext
   readonly #peers: PeerManager
   /** Nodes of other clusters that this node has seen, by peer id. At most `SIGHTING_COUNT_MAX`. */
@@ -55,7 +54,8 @@ export class DuplicateClusterDetector {
   readonly #displaced = new Map<PeerId, number>()
   /** The sighted peers that this node has met at an address that it was told to join. */
   readonly #seeds = new Set<PeerId>()
-  #roundAtMs = 0
+  readonly #displacedTimer: Timer
+  readonly #roundTimer: Timer
   /** Until when this node may still wait for its seeds. Undefined once it no longer does. */
   #searchUntilMs: number | undefined
   /** Why this node rejects clients' requests. Undefined while it serves them. */
@@ -64,7 +64,12 @@ export class DuplicateClusterDetector {
   constructor(node: PeersContext, peers: PeerManager) {
     this.#node = node
     this.#peers = peers
-    const { cluster, options, turn } = node
+    const { cluster, options, turn, timers } = node
+    timers.poll((nowMs) => {
+      if (this.#seen.size > 0 || this.rejection !== undefined) this.#decide(nowMs)
+    })
+    this.#displacedTimer = timers.add('examine displaced members', (nowMs) => this.#examineDue(nowMs))
+    this.#roundTimer = timers.every('renew sightings', ROUND_MS, (nowMs) => this.#renewAll(nowMs))
     // An instance that ran alone before must not take writes in the moment before it meets the others.
     if (cluster.memberCount === 1 && (options.join.length > 0 || options.mdns === true)) {
       this.#searchUntilMs = turn.nowMs + SEARCH_MS_MAX
@@ -121,7 +126,7 @@ export class DuplicateClusterDetector {
     // warnings. A real node's disk never changes its cluster.
     if (known !== undefined && known.clusterId !== seen.clusterId) return
     if (!this.#has(seen.clusterId)) this.#warn(seen)
-    if (known === undefined) this.#roundAtMs = 0
+    if (known === undefined) this.#roundTimer.start(0, DEFERRABLE)
     this.#seen.set(seen.peer, seen)
   }
 
@@ -151,19 +156,18 @@ export class DuplicateClusterDetector {
    */
   onDialFailed(target: PeerId | Multiaddr, reason: string, nowMs: number): void {
     const peer = (isPeerId(target) ? target : target.split('/p2p/').at(-1)) as PeerId
-    if (reason.includes(UNEXPECTED_PEER) && this.#node.cluster.isMember(peer) && !this.#displaced.has(peer))
-      this.#displaced.set(peer, nowMs + SETTLED_MS)
+    if (!reason.includes(UNEXPECTED_PEER) || !this.#node.cluster.isMember(peer)) return
+    this.#displacedTimer.startBy(this.#displaced.getOrInsert(peer, nowMs + SETTLED_MS), DEFERRABLE)
   }
 
-  tick(nowMs: number): void {
-    if (this.#seen.size > 0 || this.rejection !== undefined) this.#decide(nowMs)
+  #examineDue(nowMs: number): void {
     for (const [peer, atMs] of this.#displaced) {
-      if (nowMs < atMs) continue
-      this.#displaced.delete(peer)
-      if (!this.#node.transport.isConnected(peer)) this.#examine(peer)
+      if (nowMs < atMs) this.#displacedTimer.startBy(atMs, DEFERRABLE)
+      else if (this.#displaced.delete(peer) && !this.#node.transport.isConnected(peer)) this.#examine(peer)
     }
-    if (nowMs < this.#roundAtMs) return
-    this.#roundAtMs = nowMs + ROUND_MS
+  }
+
+  #renewAll(nowMs: number): void {
     for (const seen of this.#seen.values()) this.#renew(seen, nowMs)
     const sightings = [...this.#seen.values()]
       .map(({ seenMs, ...sighting }) => ({ ...sighting, agoMs: Math.ceil(nowMs - seenMs) }))

@@ -61,7 +61,6 @@ export class PeerDiscovery {
    */
   #acceptsAnyPeer = false
   readonly #startedMs: number
-  #dialAtMs: number
   /** The earliest time of the next attempt to find members whose addresses are unknown. */
   #dialForUnknownAtMs = -Infinity
   /** The earliest time at which `#dialJoinAddresses` may next dial the configured addresses of the cluster to join. */
@@ -85,17 +84,12 @@ export class PeerDiscovery {
     )
     this.ownAddresses = remembered.find(({ peer }) => peer === options.peer)?.multiaddrs ?? []
     this.#startedMs = nowMs
-    this.#dialAtMs = nowMs
-  }
-
-  get nextDeadlineMs(): number {
-    return this.#dialAtMs + (this.#isStarting(this.#dialAtMs) ? 0 : TIMER_SLACK_MS)
-  }
-
-  tick(nowMs: number): void {
-    if (nowMs < this.#dialAtMs) return
-    this.#dialAtMs = nowMs + (this.#isStarting(nowMs) ? DIAL_AT_START_MS : DIAL_EVERY_MS)
-    this.#dialMissing(nowMs)
+    const timer = node.timers.add('dial missing nodes', (atMs) => {
+      if (this.#isStarting(atMs)) timer.start(atMs + DIAL_AT_START_MS)
+      else timer.start(atMs + DIAL_EVERY_MS, atMs + DIAL_EVERY_MS + TIMER_SLACK_MS)
+      this.#dialMissing(atMs)
+    })
+    timer.start(nowMs)
   }
 
   /** Called when an address source was resolved. Its new addresses are dialled at once. */

@@ -12,6 +12,7 @@ import { IDLE_CHECK_EVERY_MS, IdleConnectionDetector } from './idle-connection-d
 import { PeerDiscovery, isAliveOrSuspect } from './peer-discovery.ts'
 import type { PeerHealth } from './peer-health.ts'
 import { hangUpGraceMs } from '../connections/hang-up-grace.ts'
+import type { Timer } from '../../timers.ts'
 import { DeadConnectionDetector } from './dead-connection-detector.ts'
 import { DialFailureTracker } from './dial-failure-tracker.ts'
 
@@ -74,7 +75,6 @@ export class PeerManager implements PeerHealth {
   readonly #options: NodeOptions
   /** Other parts of the node may only read it. */
   readonly membership: Membership
-  #discoverAtMs: number
   /**
    * The time from which this node searches the DHT even if peers are connected. The time is random, so that nodes that
    * start together do not all search at once.
@@ -85,10 +85,8 @@ export class PeerManager implements PeerHealth {
    * DHT. Infinity afterwards, since the transport then keeps the record there.
    */
   #provideAtMs: number
-  #nowMs: number
   readonly #random: Prng
   readonly #idle: IdleConnectionDetector
-  #idleCheckAtMs: number
   readonly #deadConnections = new DeadConnectionDetector((peer) => {
     const { cluster, fitnessMonitor } = this.#node
     // Only neighbours are probed indirectly, which ends the grace period of a dead connection early.
@@ -103,10 +101,10 @@ export class PeerManager implements PeerHealth {
   readonly #disconnectedOnce = new Set<PeerId>() // the peers to which a connection has ended at some time
   readonly #down = new Set<PeerId>() // the peers whose host has refused the last dial
   readonly #unreached: DialFailureTracker
-  #checkAtMs: number
-  #pingListenersAtMs = 0
   /** Members that were declared dead, and the time at which to close the connection to each. */
   readonly #hangUpAtMs = new Map<PeerId, number>()
+  readonly #hangUpTimer: Timer
+  readonly #membershipTimer: Timer
   /**
    * The next warning is logged when this many member records have arrived without a valid signature. The threshold
    * doubles each time, so that a faulty peer cannot fill the log.
@@ -116,7 +114,7 @@ export class PeerManager implements PeerHealth {
   readonly #requestedMs = new Map<PeerId, number>()
 
   constructor(node: PeersContext, random: Prng) {
-    const { options, boot, transport, effects, signatures } = node
+    const { options, boot, transport, effects, signatures, timers } = node
     const { nowMs } = node.turn
     this.#node = node
     this.#options = options
@@ -134,21 +132,22 @@ export class PeerManager implements PeerHealth {
       if (peer !== options.peer) effects.emit({ kind: 'set-addresses', peer, multiaddrs })
     this.discovery = new PeerDiscovery(node, this.membership, remembered, random, nowMs)
     this.#unreached = new DialFailureTracker(this.membership)
-    this.#nowMs = nowMs
     this.#random = random
     this.#idle = new IdleConnectionDetector(options.tuning.probeIntervalMs)
-    this.#idleCheckAtMs = nowMs + IDLE_CHECK_EVERY_MS
-    this.#checkAtMs = nowMs
-    this.#discoverAtMs = nowMs + DISCOVER_SOON_MS
     const laterMs = DISCOVER_LATER_MS + random.below(DISCOVER_LATER_MS)
     this.#searchAtMs = nowMs + laterMs
     this.#provideAtMs = nowMs + PROVIDE_DELAY_FACTOR * laterMs
-  }
-
-  get nextDeadlineMs(): number {
-    let next = Math.min(this.membership.nextDeadlineMs, this.discovery.nextDeadlineMs, this.#discoverAtMs)
-    for (const atMs of this.#hangUpAtMs.values()) if (atMs < next) next = atMs
-    return next
+    const searchTimer = timers.add('search the DHT', (atMs) => {
+      searchTimer.start(atMs + DISCOVER_EVERY_MS)
+      this.#search(atMs)
+    })
+    searchTimer.start(nowMs + DISCOVER_SOON_MS)
+    this.#hangUpTimer = timers.add('hang up on dead members', (atMs) => this.#hangUp(atMs))
+    timers.every('check connections', CHECK_EVERY_MS, (atMs) => this.#checkConnections(atMs))
+    timers.every('ping listeners', LISTENER_PING_PROBES * tuning.probeIntervalMs, (atMs) => this.#pingListeners(atMs))
+    timers.every('close idle connections', IDLE_CHECK_EVERY_MS, () => this.#hangUpIdle())
+    timers.poll((atMs) => this.#runMembership(atMs))
+    this.#membershipTimer = timers.add('membership', (atMs) => this.#runMembership(atMs))
   }
 
   get perPeer(): Readonly<Record<string, number>> {
@@ -264,7 +263,7 @@ export class PeerManager implements PeerHealth {
   onFramesSent(to: PeerId, isResponse: boolean): void {
     this.#idle.recordActivity(to)
     if ((!isResponse || this.membership.isNeighbour(to)) && this.#node.transport.isConnected(to))
-      this.#deadConnections.recordSent(to, this.#nowMs)
+      this.#deadConnections.recordSent(to, this.#node.turn.nowMs)
   }
 
   /** Called when a frame arrives from the peer. */
@@ -315,40 +314,31 @@ export class PeerManager implements PeerHealth {
       : message
   }
 
-  tick(nowMs: number): void {
-    this.#nowMs = nowMs
+  #checkConnections(nowMs: number): void {
+    const { cluster, transport, effects } = this.#node
+    this.membership.updateSelf({ multiaddrs: addressesToTell(transport.multiaddrs()) }, nowMs)
+    for (const peer of this.#deadConnections.unresponsivePeers(nowMs)) {
+      // A peer that has just responded to a probe may simply have had nothing more to send.
+      if (!this.membership.probeNow(peer, nowMs)) continue
+      if ((!this.membership.usesOverlay || cluster.isAccepted(peer)) && this.#deadConnections.countCheck(peer, nowMs))
+        effects.emit({ kind: 'hang-up', peer })
+    }
+    this.#runMembership(nowMs)
+  }
+
+  /** Detects dead connections to members without replicas. A large cluster need not: it closes idle ones anyway. */
+  #pingListeners(nowMs: number): void {
+    if (this.membership.usesOverlay) return
+    for (const { peer } of this.#node.cluster.handshakes.membersWithoutReplicas()) this.membership.probeNow(peer, nowMs)
+    this.#runMembership(nowMs)
+  }
+
+  #runMembership(nowMs: number): void {
     const { cluster } = this.#node
-    this.discovery.tick(nowMs)
-    if (nowMs >= this.#discoverAtMs) {
-      this.#discoverAtMs = nowMs + DISCOVER_EVERY_MS
-      this.#search()
-    }
-    if (this.#hangUpAtMs.size > 0) this.#hangUp(nowMs)
-    if (nowMs >= this.#checkAtMs) {
-      // This periodic check needs no timer: `tick` is called at least once a second anyway.
-      this.#checkAtMs = nowMs + CHECK_EVERY_MS
-      this.membership.updateSelf({ multiaddrs: addressesToTell(this.#node.transport.multiaddrs()) }, nowMs)
-      for (const peer of this.#deadConnections.unresponsivePeers(nowMs)) {
-        // Do not close the connection if `probeNow` returns false, which means that the peer has just responded to a
-        // probe. The peer may simply have had nothing more to send.
-        if (!this.membership.probeNow(peer, nowMs)) continue
-        if ((!this.membership.usesOverlay || cluster.isAccepted(peer)) && this.#deadConnections.countCheck(peer, nowMs))
-          this.#node.effects.emit({ kind: 'hang-up', peer })
-      }
-    }
-    // Ping the members without replicas, to detect dead connections. A large cluster need not: it closes idle
-    // connections anyway.
-    if (nowMs >= this.#pingListenersAtMs && !this.membership.usesOverlay) {
-      this.#pingListenersAtMs = nowMs + LISTENER_PING_PROBES * this.#options.tuning.probeIntervalMs
-      for (const { peer } of cluster.handshakes.membersWithoutReplicas()) this.membership.probeNow(peer, nowMs)
-    }
-    if (nowMs >= this.#idleCheckAtMs) {
-      this.#idleCheckAtMs = nowMs + IDLE_CHECK_EVERY_MS
-      if (this.membership.usesOverlay) this.#hangUpIdle()
-    }
     this.membership.setReportedState({ epoch: cluster.epoch, durableBatch: cluster.identity.announcedBatch })
     if (this.membership.isDue(nowMs)) this.membership.tick(nowMs)
     this.#execute()
+    this.#membershipTimer.start(this.membership.nextDeadlineMs)
   }
 
   onDisconnected(peer: PeerId, nowMs: number): void {
@@ -396,7 +386,8 @@ export class PeerManager implements PeerHealth {
   /** Called when a peer has responded to a probe only through another node. Warns once if this continues. */
   #onReachedIndirectly(peer: PeerId): void {
     const record = this.#unconnectedMember(peer)
-    if (record === undefined || !this.#unreached.recordIndirectAck(peer, record.generation, this.#nowMs)) return
+    if (record === undefined || !this.#unreached.recordIndirectAck(peer, record.generation, this.#node.turn.nowMs))
+      return
     this.#node.log.warn(
       'this node cannot reach a member that runs and that others reach: check the firewalls between the two',
       { name: record.name, peer, addresses: record.multiaddrs.join(' ') }
@@ -437,6 +428,7 @@ export class PeerManager implements PeerHealth {
    * too, waiting requests are sent again every second, and a Raft leader sends to its followers all the time.
    */
   #hangUpIdle(): void {
+    if (!this.membership.usesOverlay) return
     const { cluster, effects, log } = this.#node
     const { map, selfMember } = cluster
     const sharing = map === undefined || selfMember === undefined ? [] : membersSharingGroups(map, selfMember)
@@ -450,7 +442,7 @@ export class PeerManager implements PeerHealth {
    * Searches the DHT for the cluster, if this node is alone or a regular search is due. Also looks up dead members,
    * since they may have moved.
    */
-  #search(): void {
+  #search(nowMs: number): void {
     const { cluster, transport, effects, fitnessMonitor } = this.#node
     // A member without replicas skips DHT searches. A search also publishes a DHT provider record for it, which other
     // nodes would keep for two days.
@@ -465,9 +457,9 @@ export class PeerManager implements PeerHealth {
     const isLargeGroup = searcherCount > SEARCHERS_MAX
     if (isLargeGroup && fitnessMonitor.isOverloaded) return
     if (isLargeGroup && !areAllPresent && !this.#random.chance(SEARCHERS_MAX, searcherCount)) return
-    if (acceptedCount === 0 || this.#nowMs >= (areAllPresent ? this.#provideAtMs : this.#searchAtMs)) {
+    if (acceptedCount === 0 || nowMs >= (areAllPresent ? this.#provideAtMs : this.#searchAtMs)) {
       effects.emit({ kind: 'discover', rendezvous: cluster.clusterId })
-      if (this.#nowMs >= this.#provideAtMs) this.#provideAtMs = Infinity
+      if (nowMs >= this.#provideAtMs) this.#provideAtMs = Infinity
     }
     if (areAllPresent) return // any dead peer has been removed from the cluster
     let lookupCount = 0
@@ -491,6 +483,7 @@ export class PeerManager implements PeerHealth {
       if (this.membership.get(peer)?.record.health === 'dead' && this.#node.transport.isConnected(peer))
         this.#node.effects.emit({ kind: 'hang-up', peer })
     }
+    this.#hangUpTimer.start(Math.min(...this.#hangUpAtMs.values()))
   }
 
   /** Drops all that this node remembers about a peer, except the state of a connection to it that is still open. */
@@ -539,11 +532,15 @@ export class PeerManager implements PeerHealth {
     const { outbox, transport, effects, commit, cluster, log } = this.#node
     const output = this.membership.takeEffects()
     if (output === noMembershipEffects) return
+    const { nowMs } = this.#node.turn
     for (const { to, message } of output.sends) outbox.membership(to, this.#withClock(to, message))
     this.#requestedMs.clear()
     for (const { kind, record, previous } of output.events) {
-      if (kind === 'died')
-        this.#hangUpAtMs.set(record.peer, this.#nowMs + DEAD_HANG_UP_PROBES * this.#options.tuning.probeIntervalMs)
+      if (kind === 'died') {
+        const atMs = nowMs + DEAD_HANG_UP_PROBES * this.#options.tuning.probeIntervalMs
+        this.#hangUpAtMs.set(record.peer, atMs)
+        this.#hangUpTimer.startBy(atMs)
+      }
       if (record.health === 'dead' || record.health === 'left') this.#unreached.forget(record.peer)
       if (kind === 'changed') continue
       const { name, peer, generation, incarnation } = record
@@ -567,8 +564,8 @@ export class PeerManager implements PeerHealth {
     for (const peer of output.reachedIndirectly) {
       if (!transport.isConnected(peer)) this.#reachedByOthers.add(peer)
       this.#onReachedIndirectly(peer)
-      if (!this.#node.fitnessMonitor.isOverloaded) this.#deadConnections.recordReachedIndirectly(peer, this.#nowMs)
-      if (!this.#deadConnections.shouldHangUp(peer, this.#nowMs)) continue
+      if (!this.#node.fitnessMonitor.isOverloaded) this.#deadConnections.recordReachedIndirectly(peer, nowMs)
+      if (!this.#deadConnections.shouldHangUp(peer, nowMs)) continue
       log.warn('a member that is alive does not respond on its connection: closing the connection and dialling again', {
         name: this.membership.get(peer)?.record.name,
         peer
@@ -594,10 +591,9 @@ export class PeerManager implements PeerHealth {
           `this node lost its newest generation (${kind}: it announced generation ${record.generation}, but its disk has no record of that); a node that has lost its disk must not return under its old identity`
         )
       } else {
-        const { nowMs } = this.#node.turn
         cluster.identity.onCloneDetected(this.membership.get(from)?.record.name ?? from, elsewhere, nowMs)
         cluster.identity.supersedeClone(record.generation, nowMs, (generation) => {
-          this.membership.supersede(generation, this.#nowMs)
+          this.membership.supersede(generation, this.#node.turn.nowMs)
         })
       }
     }

@@ -46,8 +46,6 @@ export const spareRelays = (pairs: readonly RelayedPair[]): number =>
  * while this node reaches all members directly.
  */
 export class RelayManager {
-  /** No timer is needed: `tick` is called at least once a second anyway. */
-  readonly nextDeadlineMs = Infinity
   readonly #node: PeersContext
   readonly #peers: PeerHealth
   /** The members whose last connection to this node was relayed. */
@@ -56,13 +54,13 @@ export class RelayManager {
   readonly #reports = new Map<MemberId, RouteReport & { readonly untilMs: number }>()
   #relays: readonly PeerId[] = []
   #reserveFromMs: number
-  #checkAtMs = 0
   #sent = { text: '', atMs: -Infinity }
 
   constructor(node: PeersContext, peers: PeerHealth) {
     this.#node = node
     this.#peers = peers
     this.#reserveFromMs = node.turn.nowMs + RESERVE_AFTER_MS
+    node.timers.every('check relays', CHECK_EVERY_MS, (nowMs) => this.#check(nowMs))
   }
 
   /** The pairs of running members that need a relay, each once. */
@@ -94,11 +92,10 @@ export class RelayManager {
     else this.#reports.set(member, { ...report, untilMs: nowMs + REPORT_EXPIRES_MS })
   }
 
-  tick(nowMs: number): void {
+  #check(nowMs: number): void {
     const { cluster, transport, options } = this.#node
     const { map, selfMember } = cluster
-    if (nowMs < this.#checkAtMs || map === undefined) return
-    this.#checkAtMs = nowMs + CHECK_EVERY_MS
+    if (map === undefined) return
     for (const [member, { untilMs }] of this.#reports) if (untilMs <= nowMs) this.#reports.delete(member)
     if (selfMember === undefined && options.hasNoReplicas !== true) return
     const direct: MemberId[] = []

@@ -110,11 +110,15 @@ export class MapChangeProposer {
     this.#node = node
     this.#calls = calls
     this.#service = service
-    this.#pending = new PendingCallTable({
-      ...coordinatorSchedule(random),
-      beforeRound: (nowMs) => this.#settle(nowMs)
+    const schedule = coordinatorSchedule(random)
+    node.timers.poll((nowMs) => this.#followProposed(nowMs, schedule.everyMs))
+    this.#pending = new PendingCallTable('changes', node.timers, {
+      ...schedule,
+      beforeRound: (nowMs) => {
+        this.#settle(nowMs)
+        if (this.#proposed.length > 0) this.#pending.expedite(nowMs + schedule.everyMs)
+      }
     })
-    calls.addTicks(this)
     calls.on('change-request', { from: 'trusted', cost: 'shared' }, (request, from, nowMs) =>
       this.#request(from, request, nowMs)
     )
@@ -127,10 +131,6 @@ export class MapChangeProposer {
    */
   get count(): number {
     return this.#pending.count + this.#proposed.length
-  }
-
-  get nextDeadlineMs(): number {
-    return this.count > 0 ? this.#pending.nextRoundMs : Infinity
   }
 
   /**
@@ -174,11 +174,11 @@ export class MapChangeProposer {
     if (outcome !== undefined) this.#reply(from, id, outcome)
   }
 
-  tick(nowMs: number): void {
-    if (this.#proposed.length > 0) this.#noteMade()
-    if (this.#proposed.some(({ isMade, command }) => isMade && URGENT.includes(command.kind)))
-      this.#pending.expedite(nowMs)
-    this.#pending.tick(nowMs)
+  #followProposed(nowMs: number, everyMs: number): void {
+    if (this.#proposed.length === 0) return
+    this.#noteMade()
+    const isUrgent = this.#proposed.some(({ isMade, command }) => isMade && URGENT.includes(command.kind))
+    this.#pending.expedite(isUrgent ? nowMs : nowMs + everyMs)
   }
 
   /**

@@ -8,6 +8,7 @@ import type { LogEntry } from '../../../../protocols/replication/index.ts'
 import { DiskError } from '../../../ports/index.ts'
 import type { RepairContext } from '../context.ts'
 import type { Replica } from '../../partitions/index.ts'
+import { DEFERRABLE, type Timer } from '../../timers.ts'
 import { restoreLogRecord } from './log-remains.ts'
 import type { ReceivedLog } from './log-remains.ts'
 
@@ -31,19 +32,16 @@ interface Attempt {
  * "Entries that only logs have").
  */
 export class LogRepairer {
-  /** This class never needs a timer: a turn calls `tick` at least once a second anyway. */
-  readonly nextDeadlineMs = Infinity
   readonly #node: RepairContext
   readonly #attempts = new WeakMap<Replica, Attempt>()
-  #lookAtMs = 0
+  readonly #timer: Timer
 
   constructor(node: RepairContext) {
     this.#node = node
+    this.#timer = node.timers.every('repair logs', RETRY_MS.min, (nowMs) => this.#requestEntries(nowMs))
   }
 
-  tick(nowMs: number): void {
-    if (nowMs < this.#lookAtMs) return
-    this.#lookAtMs = nowMs + RETRY_MS.min
+  #requestEntries(nowMs: number): void {
     const { cluster, health, replicas } = this.#node
     const { map } = cluster
     for (const replica of replicas.all) {
@@ -143,7 +141,7 @@ export class LogRepairer {
       if (replicas.get(partition) !== replica || replica.damagedBoot !== damagedBoot) return
       log.info('a damaged record of a log was repaired', { partition, index: attempt.first })
       replicas.reopen(replica, damagedBoot.withRepairedRecord(record))
-      this.#lookAtMs = 0
+      this.#timer.start(0, DEFERRABLE)
     })
   }
 }

@@ -14,6 +14,7 @@ import type { ReplicaRecord, RepairMessage } from '../../../../protocols/kv/inde
 import type { DamageSource, FetchResult, RecordName, RecordRepairs, RepairOutcome } from '../../partitions/index.ts'
 import type { RepairContext } from '../context.ts'
 import { canResync } from '../../partitions/index.ts'
+import type { Timer } from '../../timers.ts'
 import { buildRecordResponse, holderOf, classifyResponse } from './responses.ts'
 import type { ResponseClass, PresentDamage } from './responses.ts'
 import {
@@ -148,14 +149,13 @@ const OVERWRITTEN: FetchResult = { kind: 'overwritten' }
 export class RecordRepairer implements RecordRepairs {
   readonly counts = { found: 0, repaired: 0, fetchedBytes: 0, lost: 0 }
   readonly overflowed = new Set<Bucket>()
-  nextDeadlineMs = Infinity
   readonly #node: RepairContext
   /** The repairs in progress, by `recordText`, oldest first. */
   readonly #jobs = new Map<string, Job>()
   readonly #lost: LostRecordRegistry
   readonly #loggedMs = new Map<string, number>()
   readonly #startedMs: number
-  #stepAtMs = 0
+  readonly #timer: Timer
   #nextId: number
   #isCreatingPlaceholders = false
   #responseBudget = { untilMs: 0, bytes: 0 }
@@ -165,6 +165,7 @@ export class RecordRepairer implements RecordRepairs {
     this.#lost = new LostRecordRegistry(node)
     this.#startedMs = node.turn.nowMs
     this.#nextId = firstIdOf(node.boot.generation)
+    this.#timer = node.timers.add('repair records', (nowMs) => this.#step(nowMs))
   }
 
   get isBusy(): boolean {
@@ -242,14 +243,12 @@ export class RecordRepairer implements RecordRepairs {
   }
 
   #wake(): void {
-    if (this.nextDeadlineMs <= this.#stepAtMs) return
-    this.nextDeadlineMs = this.#stepAtMs
+    if (this.#timer.dueMs <= this.#timer.firedMs + STEP_EVERY_MS) return
+    this.#timer.throttle(STEP_EVERY_MS)
     this.#node.scheduler.requestTurn()
   }
 
-  tick(nowMs: number): void {
-    if (nowMs < this.nextDeadlineMs) return
-    this.#stepAtMs = nowMs + STEP_EVERY_MS
+  #step(nowMs: number): void {
     let awaitedBytes = 0
     const due: Job[] = []
     for (const job of Array.from(this.#jobs.values())) {
@@ -272,7 +271,7 @@ export class RecordRepairer implements RecordRepairs {
       if (stage === 'requesting') nextMs = Math.min(nextMs, ahead.size > 0 ? 0 : Math.max(0, retry.untilMs))
       for (const { untilMs = 0 } of waiters) nextMs = Math.min(nextMs, untilMs)
     }
-    this.nextDeadlineMs = Math.max(nextMs, this.#stepAtMs)
+    this.#timer.start(Math.max(nextMs, nowMs + STEP_EVERY_MS))
   }
 
   #endWaits(job: Job, nowMs: number): void {

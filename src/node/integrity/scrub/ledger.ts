@@ -2,6 +2,7 @@ import { BUCKET_COUNT, DecodeError } from '../../../base/index.ts'
 import type { BucketRange } from '../../../base/index.ts'
 import { decodeScrubMarks, encodeScrubMarks, SCRUB_MARK_COUNT, scrubKey } from '../../../core/disk-format/index.ts'
 import type { IntegrityContext } from '../context.ts'
+import { DEFERRABLE, type Timer } from '../../timers.ts'
 
 /** The pseudo-bucket under which the ledger tracks the node's own metadata: all records that belong to no bucket. */
 export const OWN_RECORDS = BUCKET_COUNT
@@ -43,12 +44,13 @@ export class ScrubLedger {
    * cause constant rescans. Not persisted.
    */
   readonly retryMs = new Float64Array(SCRUB_MARK_COUNT).fill(-Infinity)
-  #storedMs = -Infinity
-  #storeAtMs = Infinity
+  /** Runs while there are changes to store. */
+  readonly #timer: Timer
 
   constructor(node: IntegrityContext) {
     this.#node = node
-    const { boot, time, turn, options } = node
+    const { boot, time, turn, options, timers } = node
+    this.#timer = timers.add('store the scrub', () => this.#store())
     if (boot.scrub === undefined) return
     try {
       const timeMs = time.timeMs(turn.nowMs)
@@ -118,12 +120,7 @@ export class ScrubLedger {
   }
 
   storeSoon(isUrgent = false): void {
-    this.#storeAtMs = Math.min(this.#storeAtMs, isUrgent ? -Infinity : this.#storedMs + STORE_EVERY_MS)
-  }
-
-  /** Adds the scrub's per-bucket progress and findings to the next disk batch, if it is time to store them. */
-  tick(nowMs: number): void {
-    if (nowMs >= this.#storeAtMs) this.store()
+    this.#timer.startBy(isUrgent ? -Infinity : this.#timer.firedMs + STORE_EVERY_MS, DEFERRABLE)
   }
 
   /**
@@ -131,10 +128,12 @@ export class ScrubLedger {
    * nothing if the record has not changed.
    */
   store(): void {
-    if (this.#storeAtMs === Infinity) return
+    if (this.#timer.dueMs !== Infinity) this.#store()
+  }
+
+  #store(): void {
     const { commit, time, turn } = this.#node
-    this.#storeAtMs = Infinity
-    this.#storedMs = turn.nowMs
+    this.#timer.stop()
     const offsetMs = time.timeMs(turn.nowMs) - turn.nowMs
     const marks = Array.from(this.#readMs, (readMs, at) => ({
       timeMs: this.holds(at) ? Math.max(1, Math.floor(readMs + offsetMs)) : 0,

@@ -6,6 +6,7 @@ import { FROM_MEMBERS } from '../../cluster/index.ts'
 import type { RpcDispatcher } from '../../cluster/index.ts'
 import type { IntegrityContext } from '../context.ts'
 import type { AppliedPosition, RequestQueue } from '../../partitions/index.ts'
+import type { Timer } from '../../timers.ts'
 import { isComparable, ConsistencyChecker, textOf } from './consistency-checker.ts'
 import type { ComparisonId } from './consistency-checker.ts'
 import type { ScrubThrottle } from './throttle.ts'
@@ -61,13 +62,14 @@ export class ScrubPassRunner implements BucketScanOwner {
   readonly #throttle: ScrubThrottle
   readonly #listener: PassListener
   readonly #open = new Set<Pass>()
-  #voteAtMs = 0
+  readonly #timer: Timer
 
   constructor(node: IntegrityContext, calls: RpcDispatcher, throttle: ScrubThrottle, listener: PassListener) {
     this.#node = node
     this.#calls = calls
     this.#throttle = throttle
     this.#listener = listener
+    this.#timer = node.timers.add('vote on scrubs', (nowMs) => this.#voteAll(nowMs))
     this.checker = new ConsistencyChecker(node)
     const memberOf = (peer: PeerId): MemberId | undefined => node.cluster.memberOf(peer)
     calls.on('compare-wanted', FROM_MEMBERS, (wanted, _from, nowMs) => this.checker.onCompareWanted(wanted, nowMs))
@@ -77,10 +79,6 @@ export class ScrubPassRunner implements BucketScanOwner {
 
   get scans(): BucketScan[] {
     return [...this.#open].map(({ scan }) => scan)
-  }
-
-  get nextDeadlineMs(): number {
-    return this.#open.size === 0 ? Infinity : this.#voteAtMs
   }
 
   /**
@@ -133,7 +131,7 @@ export class ScrubPassRunner implements BucketScanOwner {
       return undefined
     }
     for (const { bucket } of scan.readings) repairs.markRescanned(bucket)
-    if (this.#open.size === 0) this.#voteAtMs = turn.nowMs + VOTE_EVERY_MS
+    this.#timer.startBy(turn.nowMs + VOTE_EVERY_MS)
     const pass = { scan, comparison, done, respondedMs: turn.nowMs }
     this.#open.add(pass)
     this.#throttle.add(scan, turn.nowMs)
@@ -157,9 +155,8 @@ export class ScrubPassRunner implements BucketScanOwner {
     this.#end(pass)
   }
 
-  tick(nowMs: number): void {
-    if (nowMs < this.nextDeadlineMs) return
-    this.#voteAtMs = nowMs + VOTE_EVERY_MS
+  #voteAll(nowMs: number): void {
+    this.#timer.start(nowMs + VOTE_EVERY_MS)
     for (const pass of this.#open) {
       const { scan, comparison, respondedMs } = pass
       if (!scan.isCurrent) scan.interrupt()
@@ -201,6 +198,7 @@ export class ScrubPassRunner implements BucketScanOwner {
   #end(pass: Pass): void {
     const { scan } = pass
     this.#open.delete(pass)
+    if (this.#open.size === 0) this.#timer.stop()
     scan.interrupt()
     this.#listener.onPassEnded()
     pass.done?.(scan.state === 'walked' ? scan.readings : undefined)

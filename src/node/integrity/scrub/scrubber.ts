@@ -8,6 +8,7 @@ import type { RpcDispatcher } from '../../cluster/index.ts'
 import type { IntegrityContext } from '../context.ts'
 import type { AppliedPosition, Replica } from '../../partitions/index.ts'
 import { canResync } from '../../partitions/index.ts'
+import type { Timer } from '../../timers.ts'
 import { ScrubFindingLog } from './finding-log.ts'
 import { DAMAGED, DIFFERS, ScrubLedger, OUTVOTED, OWN_RECORDS, UNCOMPARED, UNREAD } from './ledger.ts'
 import { MetadataScan } from './metadata-scan.ts'
@@ -88,13 +89,18 @@ export class Scrubber implements PassListener, MetadataScanOwner {
   #newOwnDamage: string | undefined
   #isVerifyingFiles = false
   #fileError: string | undefined
-  #lookAtMs = 0
-  #isPlanDue = false
+  readonly #lookTimer: Timer
+  readonly #planTimer: Timer
 
   constructor(node: IntegrityContext, calls: RpcDispatcher, host: ScrubHost) {
     this.#node = node
     this.#host = host
-    this.#throttle = new ScrubThrottle(node.options.tuning.scrubBytesPerSecond)
+    node.timers.poll(() => {
+      if (this.#metadataScan?.isOpen === false && !this.#isVerifyingFiles) this.#endMetadataScan(this.#metadataScan)
+    })
+    this.#lookTimer = node.timers.every('look for scrubs', LOOK_EVERY_MS, (nowMs) => this.#look(nowMs))
+    this.#planTimer = node.timers.add('plan scrubs', (nowMs) => this.#plan(nowMs))
+    this.#throttle = new ScrubThrottle(node.options.tuning.scrubBytesPerSecond, node.timers)
     this.#ledger = new ScrubLedger(node)
     this.#passes = new ScrubPassRunner(node, calls, this.#throttle, this)
     this.#planner = new ScrubPlanner(node, this.#ledger, this.#passes)
@@ -166,7 +172,7 @@ export class Scrubber implements PassListener, MetadataScanOwner {
       }
       this.#runs.set(run, (sinceMs ??= nowMs - ageMs))
       for (const oldest of this.#runs.keys()) if (this.#runs.size > RUNS_MAX) this.#runs.delete(oldest)
-      this.#lookAtMs = nowMs
+      this.#lookTimer.start(nowMs)
     }
     this.#requestedMs = nowMs
     const left = this.#left(sinceMs)
@@ -230,33 +236,17 @@ export class Scrubber implements PassListener, MetadataScanOwner {
     this.#ledger.store()
   }
 
-  /**
-   * The time at which `tick` must be called next. An idle scrubber sets no timer to look for new work, because
-   * membership probes and heartbeats cause turns often enough.
-   */
-  get nextDeadlineMs(): number {
-    if (this.#node.replicas.map === undefined) return Infinity
-    const isAtWork = this.#planner.isWaiting || this.#throttle.isExpedited || this.#resyncs.size > 0
-    return Math.min(this.#throttle.nextDeadlineMs, this.#passes.nextDeadlineMs, isAtWork ? this.#lookAtMs : Infinity)
-  }
-
-  tick(nowMs: number): void {
-    if (this.#node.replicas.map === undefined) return // the replicas have not started yet
-    this.#passes.tick(nowMs)
-    if (this.#metadataScan?.isOpen === false && !this.#isVerifyingFiles) this.#endMetadataScan(this.#metadataScan)
-    if (nowMs >= this.#lookAtMs) this.#look(nowMs)
-    if (this.#isPlanDue) {
-      this.#isPlanDue = false
-      for (const [replica, resync] of this.#resyncs) this.#resync(replica, resync, nowMs)
-      this.#planner.plan(nowMs)
-    }
-    this.#throttle.tick(nowMs)
-    this.#ledger.tick(nowMs)
+  #plan(nowMs: number): void {
+    for (const [replica, resync] of this.#resyncs) this.#resync(replica, resync, nowMs)
+    this.#planner.plan(nowMs)
+    // Only a scrubber with work to do wakes the node.
+    if (this.#planner.isWaiting || this.#throttle.isExpedited || this.#resyncs.size > 0)
+      this.#lookTimer.start(this.#lookTimer.dueMs)
   }
 
   #look(nowMs: number): void {
-    this.#lookAtMs = nowMs + LOOK_EVERY_MS
-    this.#isPlanDue = true
+    if (this.#node.replicas.map === undefined) return // the replicas have not started yet
+    this.#planTimer.start(nowMs)
     this.#updateLedger()
     this.#passes.checker.forgetOld(nowMs)
     const { urgentSinceMs } = this.#planner
@@ -394,7 +384,7 @@ export class Scrubber implements PassListener, MetadataScanOwner {
   }
 
   onPassEnded(): void {
-    this.#isPlanDue = true
+    this.#planTimer.start(this.#node.turn.nowMs)
   }
 
   onMetadataDamage(key: Uint8Array | undefined, reason: string): void {

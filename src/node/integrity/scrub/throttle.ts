@@ -1,4 +1,5 @@
 import { KIB, TokenBucket } from '../../../base/index.ts'
+import type { Timer, Timers } from '../../timers.ts'
 
 /**
  * The fixed cost of a record, a range read and a log entry. Scrub work is measured in bytes, so each is given as the
@@ -44,36 +45,33 @@ export class ScrubThrottle {
   readonly #withoutClients: TokenBucket
   readonly #urgent: TokenBucket
   #isStepping = false
-  #stepAtMs = -Infinity
+  readonly #timer: Timer
 
-  constructor(perSecond: number) {
+  constructor(perSecond: number, timers: Timers) {
+    this.#timer = timers.add('scrub', (nowMs) => this.#step(nowMs))
     this.#besideClients = new TokenBucket({ perSecond, burst: STEP_COST })
     this.#withoutClients = new TokenBucket({ perSecond: WITHOUT_CLIENTS_FACTOR * perSecond, burst: STEP_COST })
     this.#urgent = new TokenBucket({ perSecond: URGENT_FACTOR * perSecond, burst: 2 * STEP_COST })
   }
 
-  get nextDeadlineMs(): number {
-    return this.#isStepping || this.#scans.length === 0 ? Infinity : this.#stepAtMs
-  }
-
   add(reading: SteppedScan, nowMs: number): void {
     this.#scans.push(reading)
-    this.#stepAtMs = nowMs
+    if (!this.#isStepping) this.#timer.start(nowMs)
   }
 
-  tick(nowMs: number): void {
-    if (nowMs < this.nextDeadlineMs) return
+  #step(nowMs: number): void {
     this.#scans = this.#scans.filter(({ isOpen }) => isOpen)
     const reading = this.#scans.find(({ isExpedited }) => isExpedited) ?? this.#scans[0]
     if (reading === undefined) return
     const isExpedited = reading.isExpedited || this.isExpedited
     const [busy, quiet] = isExpedited ? [this.#urgent, undefined] : [this.#besideClients, this.#withoutClients]
     const limit = this.hasClients ? busy : quiet
-    this.#stepAtMs = nowMs + Math.max(0, Math.ceil(1000 * (limit?.waitSeconds(0, nowMs) ?? 0)))
-    if (this.#stepAtMs > nowMs) return
+    const waitMs = Math.ceil(1000 * (limit?.waitSeconds(0, nowMs) ?? 0))
+    if (waitMs > 0) return this.#timer.start(nowMs + waitMs)
     this.#isStepping = true
     reading.step((cost) => {
       this.#isStepping = false
+      this.#timer.start(nowMs)
       limit?.spend(cost, nowMs)
       this.#scans = [...this.#scans.filter((other) => other !== reading), reading]
     })

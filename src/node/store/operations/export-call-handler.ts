@@ -30,13 +30,13 @@ export class ExportCallHandler {
   readonly #gateway: Gateway
   readonly #exportRegistry: ExportRegistry
   /** Page requests in flight. Never resent, since the duplicate would queue behind the original; the client retries. */
-  readonly fetching: PeerRequestTable
+  readonly #fetching: PeerRequestTable
 
   constructor(node: StoreContext, calls: RpcDispatcher, gateway: Gateway, exportRegistry: ExportRegistry) {
     this.#node = node
     this.#gateway = gateway
     this.#exportRegistry = exportRegistry
-    this.fetching = new PeerRequestTable(calls, gateway, Infinity)
+    this.#fetching = new PeerRequestTable('export pages', calls, gateway, Infinity)
   }
 
   take(request: ExportRequest, { timeoutMs, requester }: StoreOptions, told: ExportCallback): void {
@@ -115,7 +115,7 @@ export class ExportCallHandler {
     const holder = map.members.find(({ id }) => id === Number(member))
     if (holder?.peer === undefined || (holder.id !== selfMember && !peerManager.isPresent(holder.id)))
       return respond(gone('its node cannot be reached'))
-    if (this.fetching.count >= FETCHING_COUNT_MAX)
+    if (this.#fetching.count >= FETCHING_COUNT_MAX)
       return respond(failure(overloaded(`${FETCHING_COUNT_MAX} pages of backups are being read`)))
     const query: ExportPageQuery = {
       kind: 'export-page',
@@ -128,12 +128,12 @@ export class ExportCallHandler {
       ...(read?.since !== undefined && { since: read.since })
     }
     const peer = holder.id === selfMember ? undefined : holder.peer
-    this.fetching.open(
+    this.#fetching.open(
       {
         peer,
         deadlineMs: turn.nowMs + timeoutMs,
         attempt: (id) => {
-          if (peer === undefined) this.#exportRegistry.respond(query, (result) => this.fetching.settle(id, result))
+          if (peer === undefined) this.#exportRegistry.respond(query, (result) => this.#fetching.settle(id, result))
           else sendQuery(this.#node, peer, { id, bucket: toBucket(0), query, timeoutMs })
         },
         abort: () =>

@@ -1,6 +1,7 @@
 import type { KvErrorDetail } from '../../../base/index.ts'
 import type { ClusterTime } from '../../cluster/index.ts'
 import type { RequestQueues } from '../../partitions/index.ts'
+import type { Timers } from '../../timers.ts'
 
 /**
  * A node counts as paused if the cluster time advances by more than this many ms between two of its turns. An idle node
@@ -16,23 +17,22 @@ const SAMPLE_EVERY_MS = 1000
  * cluster time, because the monotonic clock may miss that of a virtual machine.
  */
 export class ReceiptClock {
-  readonly nextDeadlineMs = Infinity
   readonly #time: Pick<ClusterTime, 'timeMs' | 'isKnown' | 'testTimeMs'>
   readonly #queues: Pick<RequestQueues, 'all'>
   /** The most by which the cluster time, or the logged time at the last pause, has been ahead of the monotonic time. */
   #offsetMsMax = -Infinity
   #sampledMs = Infinity
-  #sampleAtMs = -Infinity
   /** Connections that were accepted up to this monotonic time may hold requests from before the last pause. */
   #staleUntilMs = -Infinity
 
-  constructor(time: Pick<ClusterTime, 'timeMs' | 'isKnown' | 'testTimeMs'>, queues: Pick<RequestQueues, 'all'>) {
+  constructor(
+    time: Pick<ClusterTime, 'timeMs' | 'isKnown' | 'testTimeMs'>,
+    queues: Pick<RequestQueues, 'all'>,
+    timers: Timers
+  ) {
     this.#time = time
     this.#queues = queues
-  }
-
-  tick(nowMs: number): void {
-    if (nowMs >= this.#sampleAtMs) this.#sample(nowMs)
+    timers.every('detect pauses', SAMPLE_EVERY_MS, (nowMs) => this.#sample(nowMs))
   }
 
   /** Returns the cluster time for `Transaction.receivedMs`, or an error if the request may be much older than that. */
@@ -51,7 +51,6 @@ export class ReceiptClock {
     const wasPaused = this.#hasLogJumped(timeMs, nowMs) || timeMs - this.#sampledMs > PAUSE_MS_MIN
     if (wasPaused && this.#time.testTimeMs === undefined) this.#staleUntilMs = nowMs + BACKLOG_MS
     this.#sampledMs = timeMs
-    this.#sampleAtMs = nowMs + SAMPLE_EVERY_MS
     return timeMs
   }
 

@@ -23,9 +23,9 @@ import { writeBlock } from './write-block.ts'
 /** Routes each call of `StoreApi`, such as a transaction or a scan, to the component that executes it. */
 export class StoreCallDispatcher {
   readonly blocked: BlockingCommandRunner
-  readonly lostMessages: LostMessageReporter
+  readonly #lostMessages: LostMessageReporter
   readonly batcher: CommandBatcher
-  readonly receipts: ReceiptClock
+  readonly #receipts: ReceiptClock
   readonly #node: CallContext
   readonly #programs: ProgramDispatcher
   readonly #scans: ScanExecutor
@@ -33,11 +33,11 @@ export class StoreCallDispatcher {
   /** @param reportLoss tells all Pub/Sub subscribers that they may have missed messages */
   constructor(node: CallContext, readOptimistically: OptimisticReader, reportLoss: () => void) {
     this.#node = node
-    this.receipts = new ReceiptClock(node.time, node.replicas.queues)
+    this.#receipts = new ReceiptClock(node.time, node.replicas.queues, node.timers)
     this.#programs = new ProgramDispatcher(node, readOptimistically)
     this.batcher = this.#programs.batcher
     this.blocked = new BlockingCommandRunner(node, this.#programs)
-    this.lostMessages = new LostMessageReporter(node, reportLoss)
+    this.#lostMessages = new LostMessageReporter(node, reportLoss)
     this.#scans = new ScanExecutor(node)
   }
 
@@ -82,7 +82,7 @@ export class StoreCallDispatcher {
     const node = this.#node
     if (transaction.idempotencyKey === undefined || transaction.deadlineMs !== undefined || isReadOnly(transaction))
       return transact(node, transaction, options, callback)
-    const receivedMs = this.receipts.date(node.turn.nowMs, options.connectionAgeMs)
+    const receivedMs = this.#receipts.date(node.turn.nowMs, options.connectionAgeMs)
     if (typeof receivedMs === 'number') transact(node, { ...transaction, receivedMs }, options, callback)
     else callback(failure(receivedMs))
   }
@@ -90,7 +90,7 @@ export class StoreCallDispatcher {
   #run(request: ProgramRequest, options: StoreOptions, callback: (result: ProgramResponse) => void): void {
     const step = request.steps[0]
     if (step?.idempotency !== undefined && step.idempotency.deadlineMs === undefined) {
-      const receivedMs = this.receipts.date(this.#node.turn.nowMs, options.connectionAgeMs)
+      const receivedMs = this.#receipts.date(this.#node.turn.nowMs, options.connectionAgeMs)
       if (typeof receivedMs !== 'number') return callback(failure(receivedMs))
       const idempotency = { ...step.idempotency, receivedMs }
       request = { ...request, steps: request.steps.with(0, { ...step, idempotency }) }
@@ -99,8 +99,8 @@ export class StoreCallDispatcher {
       return this.#programs.run(request, options, callback)
     this.#programs.run(request, options, (result) => {
       if (result.kind === 'failed' && outcomeByCode[result.detail.code] === 'unknown') {
-        if (this.#programs.coordinated.has(request)) this.lostMessages.addCoordinated()
-        else this.lostMessages.add(stepBucket(request.database, request.steps[0]))
+        if (this.#programs.coordinated.has(request)) this.#lostMessages.addCoordinated()
+        else this.#lostMessages.add(stepBucket(request.database, request.steps[0]))
       }
       callback(result)
     })

@@ -3,6 +3,7 @@ import { EXPIRY_INDEX_END } from '../../../../core/kv/index.ts'
 import type { ExpiryIndexCounter, ExpiryIndexPage } from '../../../../core/kv/index.ts'
 import type { StoreContext } from '../../context.ts'
 import type { BucketRead, BucketResult, RequestQueue } from '../../../partitions/index.ts'
+import type { Timer } from '../../../timers.ts'
 import { reportDamage } from './expiry-reaper.ts'
 
 /**
@@ -31,29 +32,19 @@ export class ExpiryIndexReader {
   readonly #node: StoreContext
   /** The replicas whose expiry index may have entries that still have to be read, in round-robin order. */
   readonly #waiting = new Set<RequestQueue>()
-  #checkAtMs = 0
-  /** The earliest time of the next read. Infinity while a read is in flight. */
-  #readAtMs = 0
+  readonly #timer: Timer
+  #isReading = false
 
   constructor(node: StoreContext) {
     this.#node = node
+    node.timers.every('check the expiry index', CHECK_EVERY_MS, (nowMs) => {
+      for (const queue of node.replicas.queues.all()) if (queue.machine.counts.expiryBytes > 0) this.#waiting.add(queue)
+      if (this.#waiting.size > 0 && !this.#isReading) this.#timer.startBy(nowMs)
+    })
+    this.#timer = node.timers.add('read the expiry index', () => this.#readNext())
   }
 
-  /**
-   * The time at which the expiry index has to be read next, or Infinity. The periodic checks are not included: gossip
-   * and heartbeats cause turns often enough for them.
-   */
-  get nextDeadlineMs(): number {
-    return this.#waiting.size === 0 ? Infinity : this.#readAtMs
-  }
-
-  tick(nowMs: number): void {
-    if (nowMs >= this.#checkAtMs) {
-      this.#checkAtMs = nowMs + CHECK_EVERY_MS
-      for (const queue of this.#node.replicas.queues.all())
-        if (queue.machine.counts.expiryBytes > 0) this.#waiting.add(queue)
-    }
-    if (nowMs < this.nextDeadlineMs) return
+  #readNext(): void {
     for (const queue of this.#waiting) {
       this.#waiting.delete(queue)
       if (this.#plan(queue).length > 0) return this.#read(queue)
@@ -79,7 +70,7 @@ export class ExpiryIndexReader {
   }
 
   #read(queue: RequestQueue): void {
-    this.#readAtMs = Infinity
+    this.#isReading = true
     let reads: readonly BucketRead[] = []
     let take = (_parts: readonly ExpiryIndexPage[]): void => {}
     this.#node.ranges.read(
@@ -88,7 +79,8 @@ export class ExpiryIndexReader {
         return (reads = this.#plan(queue))
       },
       (outcome) => {
-        this.#readAtMs = this.#node.turn.nowMs + PAUSE_MS
+        this.#isReading = false
+        this.#timer.start(this.#node.turn.nowMs + PAUSE_MS)
         // Discard the result if the read failed or is no longer needed. The next periodic check tries again.
         if (outcome.kind === 'failed' || this.#plan(queue).length === 0) {
           take([])

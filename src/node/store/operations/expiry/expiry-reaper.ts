@@ -10,6 +10,7 @@ import type { WatchedKeysRpc } from './watched-keys.ts'
 import type { Round } from './watched-expiry-finder.ts'
 import { isRemovalLocked } from '../../../../core/kv/index.ts'
 import type { KvState } from '../../../../core/kv/index.ts'
+import type { Timer } from '../../../timers.ts'
 
 /** How often a master checks for expired keys, in ms. */
 const CHECK_EVERY_MS = 1000
@@ -90,15 +91,14 @@ export class ExpiryReaper {
   #jobs = new Map<RequestQueue, Job>()
   /** The partitions that may have expired or cleared records to remove, each as its `Job`, in round-robin order. */
   readonly #active = new Set<Job>()
-  #checkAtMs = 0
+  readonly #checkTimer: Timer
+  readonly #stepTimer: Timer
   #queryAtMs = 0
-  #forgetAtMs = 0
   /**
    * For each replica with write deduplication sessions that may be removed: the start time of the newest write in those
    * sessions, as of the last call of `#forget`.
    */
   #newestMs = new Map<RequestQueue, number>()
-  #stepAtMs = 0
   /**
    * If a test controls the clock: the time up to which the expiry of all due keys has been written to the Raft logs.
    * Otherwise undefined.
@@ -108,21 +108,13 @@ export class ExpiryReaper {
   constructor(node: StoreContext, watched: WatchedKeysRpc) {
     this.#node = node
     this.#watched = watched
-  }
-
-  /**
-   * When `tick` must next be called. Infinity if no partition has expiry work: membership and heartbeat traffic cause
-   * turns often enough to notice new work.
-   */
-  get nextDeadlineMs(): number {
-    if (this.#jobs.size === 0) return Infinity
-    return this.#active.size === 0 ? this.#checkAtMs : Math.min(this.#checkAtMs, this.#stepAtMs)
-  }
-
-  tick(nowMs: number): void {
-    if (nowMs >= this.#checkAtMs || this.#node.time.testTimeMs !== this.#checkedTestTimeMs) this.#check(nowMs)
-    if (this.#active.size > 0 && nowMs >= this.#stepAtMs) this.#step(nowMs)
-    if (nowMs >= this.#forgetAtMs) this.#forget(nowMs)
+    const { timers, time, options } = node
+    timers.poll((nowMs) => {
+      if (time.testTimeMs !== this.#checkedTestTimeMs) this.#checkTimer.start(nowMs)
+    })
+    this.#checkTimer = timers.every('look for expired keys', CHECK_EVERY_MS, (nowMs) => this.#check(nowMs))
+    this.#stepTimer = timers.add('remove expired keys', (nowMs) => this.#step(nowMs))
+    timers.every('forget sessions', sessionKeptMsOf(options.tuning), (nowMs) => this.#forget(nowMs))
   }
 
   /**
@@ -130,7 +122,6 @@ export class ExpiryReaper {
    * is involved.
    */
   #forget(nowMs: number): void {
-    this.#forgetAtMs = nowMs + sessionKeptMsOf(this.#node.options.tuning)
     const before = this.#newestMs
     this.#newestMs = new Map()
     for (const queue of this.#node.replicas.queues.all()) {
@@ -146,7 +137,6 @@ export class ExpiryReaper {
   }
 
   #check(nowMs: number): void {
-    this.#checkAtMs = nowMs + CHECK_EVERY_MS
     this.#checkedTestTimeMs = this.#node.time.testTimeMs
     const before = this.#jobs
     this.#jobs = new Map()
@@ -170,6 +160,8 @@ export class ExpiryReaper {
       if (isDue && replica.group.appliedIndex >= job.lastIndex) this.#propose(job, [], nowMs)
       else if (isDue) this.#checkedTestTimeMs = undefined
     }
+    if (this.#jobs.size > 0) this.#checkTimer.start(nowMs + CHECK_EVERY_MS)
+    if (this.#active.size > 0) this.#stepTimer.throttle(STEP_EVERY_MS)
     if (behind.length > 0 && nowMs >= this.#queryAtMs) this.#searchWatched(behind, nowMs)
   }
 
@@ -188,8 +180,8 @@ export class ExpiryReaper {
   }
 
   #step(nowMs: number): void {
-    this.#stepAtMs = nowMs + STEP_EVERY_MS
     for (const job of this.#active) if (this.#jobs.get(job.queue) !== job || !isCurrent(job)) this.#end(job)
+    if (this.#active.size > 0) this.#stepTimer.start(nowMs + STEP_EVERY_MS)
     const { backgroundThrottle } = this.#node.replicas.queues
     const inFlight = [...this.#active].filter(isInFlight)
     let readingCount = inFlight.filter(({ isReading }) => isReading).length

@@ -37,6 +37,7 @@ import { readChanges } from './changes-page.ts'
 import { ExportRecordReader, DamagedRecordError } from './export-record-reader.ts'
 import type { RepairedRecords } from './export-record-reader.ts'
 import { spanOf } from '../scans/key-spans.ts'
+import type { Timer } from '../../../timers.ts'
 
 /** Each open group keeps a few MiB of unflushed writes in memory. A backup needs up to three. */
 const HELD_COUNT_MAX = 16
@@ -103,11 +104,18 @@ export class ExportRegistry {
   readonly #node: StoreContext
   readonly #held = new Map<number, OpenExport>()
   readonly #groups = new Set<ExportGroup>()
+  readonly #timer: Timer
   #lastNumber: number
 
   constructor(node: StoreContext) {
     this.#node = node
     this.#lastNumber = firstIdOf(node.boot.generation)
+    this.#timer = node.timers.add('release exports', (nowMs) => {
+      for (const group of this.#groups) {
+        if (nowMs >= group.releaseAtMs) this.#release(group)
+        else this.#timer.startBy(group.releaseAtMs)
+      }
+    })
   }
 
   /**
@@ -172,6 +180,7 @@ export class ExportRegistry {
     }
     group.exports.push(result)
     group.releaseAtMs = turn.nowMs + UNREAD_MS_MAX
+    this.#timer.startBy(group.releaseAtMs)
     this.#groups.add(group)
     return result
   }
@@ -203,6 +212,7 @@ export class ExportRegistry {
       last: toBucket(Math.min(held.buckets.last, query.buckets.last))
     }
     held.group.releaseAtMs = turn.nowMs + HELD_IDLE_MS_MAX
+    this.#timer.startBy(held.group.releaseAtMs)
     if (query.since !== undefined) return settle(buildChangesPage(held, query.since, buckets, cursor))
     const place = decodeCursor(cursor, buckets)
     if (place === undefined) return settle(gone(FOREIGN_CURSOR))
@@ -251,14 +261,6 @@ export class ExportRegistry {
       this.#held.get(exportNumber)!.state.readView.close()
       this.#held.delete(exportNumber)
     }
-  }
-
-  get nextDeadlineMs(): number {
-    return this.#groups.size === 0 ? Infinity : Math.min(...[...this.#groups].map(({ releaseAtMs }) => releaseAtMs))
-  }
-
-  tick(nowMs: number): void {
-    if (this.#groups.size > 0) for (const group of this.#groups) if (nowMs >= group.releaseAtMs) this.#release(group)
   }
 }
 

@@ -15,14 +15,14 @@ const RETRY_MS = 200
  * keys are locked, so a client that left before a push never gets its element.
  */
 export class ClaimConfirmer {
-  readonly requests: PeerRequestTable
+  readonly #requests: PeerRequestTable
   readonly #node: StoreContext
   readonly #own: ClaimSource
 
   constructor(node: StoreContext, calls: RpcDispatcher, gateway: Gateway, own: ClaimSource) {
     this.#node = node
     this.#own = own
-    this.requests = new PeerRequestTable(calls, gateway, RETRY_MS)
+    this.#requests = new PeerRequestTable('claims', calls, gateway, RETRY_MS)
   }
 
   /** @param done gets the tickets that `peer` has confirmed: none if it does not respond. May be called at once */
@@ -31,7 +31,7 @@ export class ClaimConfirmer {
     if (peer === options.peer) return this.#own.confirmClaims(tickets, done)
     if (!transport.isConnected(peer)) return done([])
     const query = { kind: 'claims', tickets } as const
-    this.requests.open(
+    this.#requests.open(
       {
         peer,
         deadlineMs: turn.nowMs + CONFIRM_MS_MAX,

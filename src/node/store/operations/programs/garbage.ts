@@ -1,5 +1,6 @@
 import type { RequestQueue } from '../../../partitions/index.ts'
 import type { CallContext } from '../bucket-requests.ts'
+import { DEFERRABLE, type Timer } from '../../../timers.ts'
 import { ownProgram } from './program-dispatcher.ts'
 
 /**
@@ -19,9 +20,7 @@ const TIMEOUT_MS = 5000
  */
 export class GarbageCollector {
   readonly #node: CallContext
-  #checkAtMs = 0
-  #isBusy = false
-  #inFlightCount = 0
+  readonly #timer: Timer
   /**
    * How many batches of requests to remove deleted collections' records were sent so far. Used to rotate through the
    * buckets and databases that have such records, so that a failure in one does not hold up the others.
@@ -30,35 +29,27 @@ export class GarbageCollector {
 
   constructor(node: CallContext) {
     this.#node = node
+    this.#timer = node.timers.add('collect garbage', (nowMs) => this.#collect(nowMs))
+    this.#timer.start(0, DEFERRABLE)
   }
 
-  /**
-   * When the garbage collector for deleted collections has to run next. While idle, it needs no timer, because
-   * membership probes and heartbeats cause turns often enough.
-   */
-  get nextDeadlineMs(): number {
-    return this.#isBusy && this.#inFlightCount === 0 ? this.#checkAtMs : Infinity
-  }
-
-  tick(nowMs: number): void {
-    if (nowMs < this.#checkAtMs || this.#inFlightCount > 0) return
+  #collect(nowMs: number): void {
     const { gateway, replicas } = this.#node
     const stacks = [...replicas.queues.all()]
       .filter(mayCollect)
       .flatMap(({ machine }) => machine.counts.trees.filter(({ garbageCount }) => garbageCount > 0))
-    this.#isBusy = stacks.length > 0
-    this.#checkAtMs = nowMs + CHECK_EVERY_MS[this.#isBusy ? 'busy' : 'idle']
-    if (!this.#isBusy) return
+    if (stacks.length === 0) return this.#timer.start(nowMs + CHECK_EVERY_MS.idle, DEFERRABLE)
+    let nextMs = nowMs + CHECK_EVERY_MS.busy
     const { backgroundThrottle } = replicas.queues
     const count = Math.min(
       stacks.length,
       ROUND_COUNT_MAX,
       Math.ceil(backgroundThrottle.freeKeyCount(nowMs) / COLLECT_COUNT)
     )
-    if (count === 0) return
+    if (count === 0) return this.#timer.start(nextMs)
     const first = this.#roundCount++ * ROUND_COUNT_MAX
-    this.#inFlightCount = count
-    backgroundThrottle.begin(count * COLLECT_COUNT, nowMs, () => this.#inFlightCount === 0)
+    let inFlightCount = count
+    backgroundThrottle.begin(count * COLLECT_COUNT, nowMs, () => inFlightCount === 0)
     for (let at = first; at < first + count; at++) {
       const { bucket, database } = stacks[at % stacks.length]!
       const program = { ...ownProgram(bucket, database), collectCount: COLLECT_COUNT }
@@ -67,8 +58,8 @@ export class GarbageCollector {
         { op: 'program', program },
         { timeoutMs: TIMEOUT_MS },
         ({ kind }) => {
-          this.#inFlightCount--
-          if (kind === 'failed') this.#checkAtMs = this.#node.turn.nowMs + CHECK_EVERY_MS.idle
+          if (kind === 'failed') nextMs = this.#node.turn.nowMs + CHECK_EVERY_MS.idle
+          if (--inFlightCount === 0) this.#timer.start(nextMs)
         },
         nowMs
       )

@@ -4,6 +4,7 @@ import { partitionAt } from '../../../../core/cluster-map/index.ts'
 import { COORDINATOR_BUCKET } from '../../../../core/kv/index.ts'
 import type { CommandResponse } from '../../requests/client-request.ts'
 import type { CallContext } from '../bucket-requests.ts'
+import type { Timer } from '../../../timers.ts'
 import { OWN_TIMEOUT_MS, ownProgram } from './program-dispatcher.ts'
 
 const RETRY_MS = 500
@@ -16,7 +17,7 @@ const EMPTY_STEP = { commands: [], isTransaction: true, checks: [], tag: undefin
  * later (`../../pubsub/DESIGN.md`, "Gaps").
  */
 export class LostMessageReporter {
-  nextDeadlineMs = Infinity
+  readonly #timer: Timer
   readonly #node: CallContext
   readonly #reportLoss: () => void
   /**
@@ -35,6 +36,7 @@ export class LostMessageReporter {
   constructor(node: CallContext, reportLoss: () => void) {
     this.#node = node
     this.#reportLoss = reportLoss
+    this.#timer = node.timers.add('send fences', (nowMs) => this.#sendFences(nowMs))
   }
 
   /**
@@ -44,7 +46,7 @@ export class LostMessageReporter {
   add(bucket: Bucket): void {
     if (this.#floors.size === 0) this.#reportLoss()
     this.#floors.set(bucket, this.#node.gateway.nextSequence)
-    this.nextDeadlineMs = Math.min(this.nextDeadlineMs, this.#node.turn.nowMs + RETRY_MS)
+    this.#timer.startBy(this.#node.turn.nowMs + RETRY_MS)
   }
 
   /** Like `add`, for a request that went to the transaction coordinator. */
@@ -53,10 +55,9 @@ export class LostMessageReporter {
     this.add(COORDINATOR_BUCKET)
   }
 
-  tick(nowMs: number): void {
-    if (nowMs < this.nextDeadlineMs) return
+  #sendFences(nowMs: number): void {
     const { gateway, turn } = this.#node
-    this.nextDeadlineMs = this.#floors.size === 0 ? Infinity : nowMs + RETRY_MS
+    if (this.#floors.size > 0) this.#timer.start(nowMs + RETRY_MS)
     if (turn.isStopping) return
     for (const [bucket, floor] of this.#floors)
       if (floor <= gateway.floor && !this.#inFlight.has(this.#partitionOf(bucket))) this.#sendFence(bucket, nowMs)

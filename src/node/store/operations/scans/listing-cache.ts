@@ -3,6 +3,7 @@ import { indexShardOf } from '../../../../core/disk-format/index.ts'
 import { isValueRecord, parseRecordKey } from '../../../../core/kv/index.ts'
 import type { AppliedBlock, KvWrite, WriteBufferObserver } from '../../../../core/kv/index.ts'
 import type { KeySpan } from '../../../../../protocols/kv/index.ts'
+import type { Timer, Timers } from '../../../timers.ts'
 import { compareEdges, containsSpan, endOf, startOf } from './key-spans.ts'
 import type { PageLimits, PagePart } from './page-merge.ts'
 import { CachedRange } from './cached-range.ts'
@@ -36,29 +37,25 @@ export class ListingCache implements WriteBufferObserver {
   readonly #byGroup = new Map<number, CachedRange[]>()
   /** The cached ranges that hold the read-ahead of an unfinished scan. */
   readonly #ahead = new Set<CachedRange>()
-  #sweepAtMs = 0
+  readonly #timer: Timer
   #sizeBytes = 0
 
   /** @param bytesMax the memory limit of the cache; 0 disables it */
-  constructor(bytesMax: number) {
+  constructor(bytesMax: number, timers: Timers) {
     this.#bytesMax = bytesMax
+    this.#timer = timers.add('drop idle listings', () => this.#sweep())
   }
 
   get isEnabled(): boolean {
     return this.#bytesMax > 0
   }
 
-  get nextDeadlineMs(): number {
-    return this.#cachedRanges.size > 0 ? this.#sweepAtMs : Infinity
-  }
-
-  tick(nowMs: number): void {
-    if (nowMs < this.nextDeadlineMs) return
+  #sweep(): void {
     for (const cachedRange of this.#cachedRanges) {
       if (cachedRange.isIdle) this.drop(cachedRange)
       cachedRange.isIdle = true
     }
-    this.#sweepAtMs = nowMs + SWEEP_MS
+    if (this.#cachedRanges.size > 0) this.#timer.throttle(SWEEP_MS)
   }
 
   /** How many bytes a scan that merges `sourceCount` sources may prefetch into the cache from each. */
@@ -120,6 +117,7 @@ export class ListingCache implements WriteBufferObserver {
     const cachedRanges = this.#byGroup.get(groupOf(subject)) ?? []
     this.#byGroup.set(groupOf(subject), cachedRanges)
     this.#cachedRanges.add(cachedRange)
+    this.#timer.throttle(SWEEP_MS)
     this.#sizeBytes += cachedRange.sizeBytes
     if (cachedRanges.push(cachedRange) > GROUP_RANGES_MAX) this.drop(cachedRanges[0]!)
     return cachedRange

@@ -3,6 +3,7 @@ import type { BucketRange } from '../../../../base/index.ts'
 import { ResourceBudget, ownHolder, RESOURCES } from '../../../../ports/index.ts'
 import type { Failed, Requester } from '../../../../ports/index.ts'
 import type { Cluster } from '../../../cluster/index.ts'
+import type { Timer, Timers } from '../../../timers.ts'
 
 /**
  * The maximum number of listings (scan pages, counts and clears) that run at once. It is high, because a listing still
@@ -63,24 +64,20 @@ export class ListingScheduler {
   readonly #running = new Set<Listing>()
   readonly #budget = new ResourceBudget(RESOURCES.listings, COUNT_MAX)
   readonly #own = ownHolder()
-  #expireAtMs = 0
+  readonly #timer: Timer
   #isStarting = false
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Cluster, timers: Timers) {
     this.#cluster = cluster
+    this.#timer = timers.add('expire listings', (nowMs) => this.#expire(nowMs))
   }
 
-  get nextDeadlineMs(): number {
-    return this.#waiting.size > 0 ? this.#expireAtMs : Infinity
-  }
-
-  tick(nowMs: number): void {
-    if (nowMs < this.nextDeadlineMs) return
-    this.#expireAtMs = nowMs + EXPIRE_EVERY_MS
+  #expire(nowMs: number): void {
     const late = this.#waiting.values().filter(({ deadlineMs }) => deadlineMs <= nowMs)
     for (const listing of late) this.#waiting.delete(listing.queue, listing)
     for (const listing of late) listing.reject()
     this.#startWaiting()
+    if (this.#waiting.size > 0) this.#timer.throttle(EXPIRE_EVERY_MS)
   }
 
   /**
@@ -116,6 +113,7 @@ export class ListingScheduler {
     }
     this.#waiting.add(listing.queue, listing)
     this.#startWaiting()
+    if (this.#waiting.size > 0) this.#timer.throttle(EXPIRE_EVERY_MS)
   }
 
   /**

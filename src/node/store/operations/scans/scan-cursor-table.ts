@@ -105,11 +105,11 @@ export class ScanCursorTable {
   readonly #kept = new CursorKeyCache(KEPT_COUNT_MAX)
   readonly #used = new CursorKeyCache(USED_COUNT_MAX)
   /** Requests in flight that look up a scan cursor at the node that created it. */
-  readonly lookups: PeerRequestTable
+  readonly #lookups: PeerRequestTable
   #lastPlace: number
 
   constructor(node: StoreContext, calls: RpcDispatcher, gateway: Gateway) {
-    this.lookups = new PeerRequestTable(calls, gateway, LOOKUP_RETRY_MS)
+    this.#lookups = new PeerRequestTable('cursor lookups', calls, gateway, LOOKUP_RETRY_MS)
     this.#node = node
     // Members without replicas start at a random cursor number. They all have the same member number and generation, so
     // their cursors could collide otherwise, and a client may send one such member's cursor to another.
@@ -156,9 +156,9 @@ export class ScanCursorTable {
     const query: PlaceQuery = { kind: 'place', bucket, subject: checksumParameters(subject), place }
     const peer = map?.members.find(({ id }) => id % MEMBERS === member)?.peer
     if (member === (selfMember ?? 0) % MEMBERS) done(this.keyOf(query))
-    else if (place === 0 || peer === undefined || this.lookups.count >= LOOKUP_COUNT_MAX) done(undefined)
+    else if (place === 0 || peer === undefined || this.#lookups.count >= LOOKUP_COUNT_MAX) done(undefined)
     else
-      this.lookups.open(
+      this.#lookups.open(
         {
           peer,
           deadlineMs: nowMs + Math.min(LOOKUP_MS_MAX, timeoutMs / 2),
