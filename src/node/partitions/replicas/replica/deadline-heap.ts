@@ -49,7 +49,8 @@ export class DeadlineHeap<Item extends Due> {
    */
   take(nowMs: number): Item[] {
     const due: Item[] = []
-    while (this.nextDeadlineMs <= nowMs) due.push(this.#pop()!.item)
+    // The first test spares most turns the items' own deadlines, which are costly to compute.
+    while ((this.#heap.first?.atMs ?? Infinity) <= nowMs && this.nextDeadlineMs <= nowMs) due.push(this.#pop()!.item)
     return due
   }
 
