@@ -15,6 +15,10 @@ export interface Timed<Item> {
 export class DeadlineQueue<Item extends Timed<Item>> {
   readonly #lists = new Map<number, { first: Item; last: Item }>()
 
+  get isEmpty(): boolean {
+    return this.#lists.size === 0
+  }
+
   add(item: Item): void {
     const list = this.#lists.get(item.timeoutMs)
     if (list === undefined) {

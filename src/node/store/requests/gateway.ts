@@ -86,6 +86,8 @@ export class Gateway implements RequestOwner {
    */
   #beganOffsetMs = -Infinity
   #nowMs: number
+  /** False while no request is open or queued, so that a turn can skip this class. */
+  hasWork = false
   #checkAtMs: number
   #rerouted = false
 
@@ -331,6 +333,7 @@ export class Gateway implements RequestOwner {
     request.waitEndMs = waitEndMs
     if (write !== undefined) this.#writes.open(request)
     if (write !== undefined && this.#node.options.hasNoReplicas === true) request.beganMs = this.#beganMs(nowMs)
+    this.hasWork = true
     this.#deadlines.add(request)
     if (!this.batches.add(request, nowMs)) this.#idle.push(request)
     else request.isSpread = write === undefined && this.admission.counts.waiting >= SPREAD_REQUEST_COUNT_MIN
@@ -360,6 +363,7 @@ export class Gateway implements RequestOwner {
    */
   route(nowMs: number): void {
     this.#nowMs = nowMs
+    if (!this.hasWork) return
     this.#rerouted = false
     this.#deadlines.expire(nowMs, (request) => {
       if (this.busy.renew(request, nowMs)) this.#deadlines.add(request)
@@ -368,7 +372,10 @@ export class Gateway implements RequestOwner {
     this.#resend(nowMs)
     this.batches.take(this.#idle, nowMs)
     const waiting = this.#unrouted.take(nowMs)
-    if (this.#idle.length === 0 && waiting.length === 0) return
+    if (this.#idle.length === 0 && waiting.length === 0) {
+      this.hasWork = !this.#deadlines.isEmpty || this.#unrouted.count + this.batches.waitingCount > 0
+      return
+    }
     for (const request of waiting) this.#dropIfLeft(request, !request.isHeldBack)
     const idle = waiting.length === 0 ? this.#idle : [...waiting, ...this.#idle]
     this.#idle = []

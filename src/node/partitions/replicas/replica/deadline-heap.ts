@@ -6,7 +6,10 @@ export interface Due {
 }
 
 interface Entry<Item> {
+  /** Its place in the heap. */
   readonly atMs: number
+  /** The item's deadline when it was last planned, which is no earlier. */
+  deadlineMs: number
   readonly item: Item
 }
 
@@ -17,19 +20,19 @@ interface Entry<Item> {
  */
 export class DeadlineHeap<Item extends Due> {
   readonly #heap = new BinaryHeap<Entry<Item>>((one, other) => one.atMs < other.atMs)
-  /**
-   * The current deadline of each item. The heap may also hold outdated entries for an item; those with a different time
-   * than this one are ignored.
-   */
-  readonly #atMs = new Map<Item, number>()
+  /** The current entry of each item. The heap may also hold outdated ones, which are ignored. */
+  readonly #entries = new Map<Item, Entry<Item>>()
 
-  /** Adds an item to the heap, or updates its position after its deadline has changed. */
+  /** Adds an item to the heap, or updates its position. To be called after each change of its deadline. */
   plan(item: Item): void {
     const atMs = item.nextDeadlineMs
-    const planned = this.#atMs.get(item)
-    if (atMs === Infinity || (planned !== undefined && planned <= atMs)) return
-    this.#atMs.set(item, atMs)
-    this.#heap.push({ atMs, item })
+    const planned = this.#entries.get(item)
+    if (planned !== undefined && planned.atMs <= atMs) planned.deadlineMs = atMs
+    else if (atMs !== Infinity) {
+      const entry = { atMs, deadlineMs: atMs, item }
+      this.#entries.set(item, entry)
+      this.#heap.push(entry)
+    }
   }
 
   /** The earliest deadline of all items, or Infinity if there is none. */
@@ -37,8 +40,8 @@ export class DeadlineHeap<Item extends Due> {
     for (;;) {
       const { first } = this.#heap
       if (first === undefined) return Infinity
-      const isValid = this.#atMs.get(first.item) === first.atMs
-      if (isValid && first.item.nextDeadlineMs <= first.atMs) return first.atMs
+      const isValid = this.#entries.get(first.item) === first
+      if (isValid && first.deadlineMs === first.atMs) return first.atMs
       this.#pop()
       if (isValid) this.plan(first.item)
     }
@@ -49,14 +52,13 @@ export class DeadlineHeap<Item extends Due> {
    */
   take(nowMs: number): Item[] {
     const due: Item[] = []
-    // The first test spares most turns the items' own deadlines, which are costly to compute.
-    while ((this.#heap.first?.atMs ?? Infinity) <= nowMs && this.nextDeadlineMs <= nowMs) due.push(this.#pop()!.item)
+    while (this.nextDeadlineMs <= nowMs) due.push(this.#pop()!.item)
     return due
   }
 
   #pop(): Entry<Item> | undefined {
     const first = this.#heap.pop()
-    if (first !== undefined && this.#atMs.get(first.item) === first.atMs) this.#atMs.delete(first.item)
+    if (first !== undefined && this.#entries.get(first.item) === first) this.#entries.delete(first.item)
     return first
   }
 }
