@@ -91,7 +91,9 @@ class GuardedConnection extends WrappedConnection {
         }
         const size = this.#sizeAt(chunk, at)
         if (at + size <= chunk.length) {
-          this.#passComplete(chunk.subarray(at, (at = this.#findEndOfCompleteMessages(chunk, at + size))))
+          const end = this.#findEndOfCompleteMessages(chunk, at + size)
+          this.#passComplete(end - at === chunk.length ? chunk : chunk.subarray(at, end))
+          at = end
           continue
         }
         this.#partial = Buffer.allocUnsafeSlow(size)

@@ -132,10 +132,9 @@ class MuxedConnection extends WrappedConnection {
     return !this.writableNeedsDrain
   }
 
-  sendData(data: Parameters<WrappedConnection['sendData']>[0]): SendResult {
-    const sentBytes = data.byteLength
-    this.inner.send(sentBytes <= COPIED_BYTES_MAX ? data.subarray() : data)
-    return { sentBytes, canSendMore: this.inner.writeBufferLength === 0 }
+  sendData(data: Parameters<MessageStream['send']>[0]): SendResult {
+    this.inner.send(data)
+    return { sentBytes: data.byteLength, canSendMore: this.inner.writeBufferLength === 0 }
   }
 
   #requestFlush(): void {
@@ -148,9 +147,10 @@ class MuxedConnection extends WrappedConnection {
   readonly #flush = (): void => {
     this.#isFlushRequested = false
     if (this.writableNeedsDrain || this.writeStatus !== 'writable') return
-    if (this.writeBufferLength === 0) return
-    const data = this.writeBuffer.sublist()
-    this.writeBuffer.consume(data.byteLength)
+    const size = this.writeBufferLength
+    if (size === 0) return
+    const data = size <= COPIED_BYTES_MAX ? this.writeBuffer.subarray() : this.writeBuffer.sublist()
+    this.writeBuffer.consume(size)
     try {
       this.writableNeedsDrain = !this.sendData(data).canSendMore
     } catch (error) {

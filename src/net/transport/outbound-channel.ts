@@ -8,7 +8,7 @@ import type { Counters } from './counters.ts'
 import { toError } from './errors.ts'
 import { FrameQueue } from './frame-queue.ts'
 import type { TransportLimits } from './options.ts'
-import type { WriteScheduler, Writer } from './write-scheduler.ts'
+import type { Priority, WriteScheduler, Writer } from './write-scheduler.ts'
 
 /** What a channel needs from its owner, the `PeerLink` to its peer. */
 export interface ChannelHost {
@@ -28,6 +28,7 @@ export interface ChannelHost {
  * picks this channel.
  */
 export class OutboundChannel implements Writer {
+  readonly priority: Priority
   readonly #host: ChannelHost
   readonly #rules: ChannelRules
   readonly #queue = new FrameQueue()
@@ -43,7 +44,11 @@ export class OutboundChannel implements Writer {
     this.#host = host
     this.#rules = rules
     this.#backoff = new Backoff(exponentialDelays(host.limits.backoffMsMin, host.limits.backoffMsMax))
-    host.writeScheduler.add(this, rules.priority)
+    this.priority = rules.priority
+  }
+
+  get hasData(): boolean {
+    return this.#stream !== undefined && this.#queue.count > 0
   }
 
   /** Number of waiting frames. */
@@ -73,7 +78,7 @@ export class OutboundChannel implements Writer {
     if (!this.#freeCapacity(frame)) return
     this.#queue.push(frame)
     if (this.#stream === undefined) this.open()
-    else this.#host.writeScheduler.request()
+    else this.#host.writeScheduler.request(this)
   }
 
   /** Opens the stream if there are frames and a connection. */
@@ -149,7 +154,7 @@ export class OutboundChannel implements Writer {
       this.#opening = false
     }
     if (this.#stream === undefined) this.open()
-    else this.#host.writeScheduler.request()
+    else this.#host.writeScheduler.request(this)
   }
 
   #attach(stream: Stream): void {
@@ -157,11 +162,11 @@ export class OutboundChannel implements Writer {
       stream.abort(new Error('nothing may be sent back on this stream'))
     })
     stream.addEventListener('drain', () => {
-      this.#host.writeScheduler.request()
+      this.#host.writeScheduler.request(this)
     })
     stream.addEventListener('idle', () => {
       // `idle` fires after nearly every send, so schedule a write only if frames are waiting.
-      if (this.#queue.count > 0) this.#host.writeScheduler.request()
+      if (this.#queue.count > 0) this.#host.writeScheduler.request(this)
     })
     stream.addEventListener('close', () => {
       this.#detach(stream)

@@ -14,15 +14,12 @@ export function toSink(
 ): (source: AsyncIterable<Uint8Array>) => Promise<void> {
   return async (source) => {
     const writer = new ChunkWriter(stream, writeScheduler)
-    writeScheduler.add(writer, 'bulk')
     try {
       for await (const chunk of source) await writer.send(chunk)
       await stream.close({ signal: AbortSignal.timeout(closeTimeoutMs) })
     } catch (error) {
       stream.abort(toError(error))
       throw error
-    } finally {
-      writeScheduler.remove(writer)
     }
   }
 }
@@ -33,6 +30,7 @@ export function toSink(
  * data beside probes").
  */
 class ChunkWriter implements Writer {
+  readonly priority = 'bulk'
   readonly #stream: Stream
   readonly #writeScheduler: WriteScheduler
   #waiting:
@@ -49,7 +47,12 @@ class ChunkWriter implements Writer {
     stream.addEventListener('idle', onDrain)
     stream.addEventListener('close', (event) => {
       this.#waiting?.reject(event.error ?? new Error('the stream closed'))
+      this.#waiting = undefined
     })
+  }
+
+  get hasData(): boolean {
+    return this.#waiting !== undefined
   }
 
   /** Resolves once the muxer has the chunk. @throws {Error} if the stream closes first */
@@ -57,7 +60,7 @@ class ChunkWriter implements Writer {
     if (this.#stream.writeStatus !== 'writable') throw new Error('the stream closed')
     await new Promise<void>((resolve, reject) => {
       this.#waiting = { chunk, resolve, reject }
-      this.#writeScheduler.request()
+      this.#writeScheduler.request(this)
     })
   }
 

@@ -1,11 +1,12 @@
 import type { Stream } from '@libp2p/interface'
-import { assert } from '../../base/index.ts'
 import { CHUNK_BYTES } from './backpressure.ts'
 import { BulkFlowController } from './bulk-window.ts'
 import { inMicrotask } from './microtask.ts'
 
 /** A producer of outgoing bytes for one peer. `WriteScheduler` decides when it may write. */
 export interface Writer {
+  readonly priority: Priority
+  readonly hasData: boolean
   /**
    * Passes one chunk of at most `bytesMax` bytes to the writer's stream, and returns its size. Returns 0 if the writer
    * has no data or the stream is full; the writer then calls `WriteScheduler.request` when it can write again. Never
@@ -36,8 +37,8 @@ const CHUNK_BYTES_MIN = 16 * 1024
  * full.
  */
 export class WriteScheduler {
-  /** The writers of each priority, in the order of their turns. */
-  readonly #writers: Readonly<Record<Priority, Writer[]>> = { probes: [], control: [], bulk: [] }
+  /** The writers that have data, in the order of their turns. */
+  readonly #writers: Record<Priority, Set<Writer>> = { probes: new Set(), control: new Set(), bulk: new Set() }
   /** Whether `run` will be called at the end of this tick. */
   #requested = false
   readonly #window: BulkFlowController
@@ -52,22 +53,12 @@ export class WriteScheduler {
     })
   }
 
-  add(writer: Writer, priority: Priority): void {
-    this.#writers[priority].push(writer)
-  }
-
-  remove(writer: Writer): void {
-    for (const priority of PRIORITIES) {
-      const index = this.#writers[priority].indexOf(writer)
-      if (index !== -1) this.#writers[priority].splice(index, 1)
-    }
-  }
-
   /**
-   * To be called when a writer has data. Writing starts at the end of this tick, so that everything from this tick is
+   * To be called when a writer has data, or without one when there is room. Writing starts at the end of this tick, so that everything from this tick is
    * sent together.
    */
-  request(): void {
+  request(writer?: Writer): void {
+    if (writer !== undefined) this.#writers[writer.priority].add(writer)
     if (this.#requested) return
     this.#requested = true
     inMicrotask(() => {
@@ -80,14 +71,15 @@ export class WriteScheduler {
     this.#requested = false
     for (const priority of PRIORITIES) {
       const writers = this.#writers[priority]
-      for (let idle = 0; idle < writers.length;) {
+      let idleCount = 0
+      for (const writer of writers) {
+        if (idleCount >= writers.size) break
         const freeBytes = priority === 'bulk' ? this.#window.freeBytes : CHUNK_BYTES
         if (freeBytes === 0) return
-        const writer = writers.shift()
-        assert(writer !== undefined, 'the list of writers is not empty')
-        writers.push(writer)
         const bytes = writer.write(Math.min(Math.max(freeBytes, CHUNK_BYTES_MIN), CHUNK_BYTES))
-        idle = bytes > 0 ? 0 : idle + 1
+        writers.delete(writer)
+        if (writer.hasData) writers.add(writer) // to the back, where this loop meets it again
+        idleCount = bytes > 0 || !writer.hasData ? 0 : idleCount + 1
         if (bytes > 0 && priority === 'bulk') this.#window.recordSent(bytes)
       }
     }
