@@ -1,11 +1,11 @@
 import { isUtf8 } from 'node:buffer'
-import { assert } from './assert.ts'
+import { assert, AssertionError } from './assert.ts'
 import type { Bytes } from './bytes.ts'
 import { viewOf } from './views.ts'
 
 /**
- * The protobuf wire format (protobuf.dev, "Encoding"), hand-written: encoding is three times and decoding seven times
- * as fast as with protons (`docs/internals/measurements.md`, "Protobuf codecs"). Only wire types 0 (varint) and
+ * The protobuf wire format (protobuf.dev, "Encoding"), hand-written because protons is several times slower
+ * (`docs/internals/measurements.md`, "Protobuf codecs"). Only wire types 0 (varint) and
  * 2 (length-delimited) are used. Unknown fields of types 0, 1, 2 and 5 are skipped, so that newer nodes can add fields.
  */
 
@@ -99,17 +99,13 @@ export class Writer {
     this.#buffer = grown
   }
 
-  /** A varint without a tag; `value` is a non-negative safe integer. */
+  /** A varint without a tag; `value` is a non-negative safe integer. It calls nothing, since every field needs it. */
   varint(value: number): this {
-    assert(Number.isSafeInteger(value) && value >= 0, 'a varint must be a safe non-negative integer')
-    this.#reserve(VARINT_WRITTEN_SIZE_BYTES_MAX)
-    const buffer = this.#buffer
+    if (!Number.isSafeInteger(value) || value < 0)
+      throw new AssertionError('a varint must be a safe non-negative integer')
     let at = this.#length
-    if (value < 0x80) {
-      buffer[at] = value
-      this.#length = at + 1
-      return this
-    }
+    if (at + VARINT_WRITTEN_SIZE_BYTES_MAX > this.#buffer.length) this.#reserve(VARINT_WRITTEN_SIZE_BYTES_MAX)
+    const buffer = this.#buffer
     while (value >= 0x80) {
       buffer[at++] = (value & 0x7f) | 0x80 // `&` keeps the low 32 bits of any safe integer
       value = value < 0x80000000 ? value >>> 7 : Math.floor(value / 0x80)
@@ -120,9 +116,12 @@ export class Writer {
   }
 
   #tag(field: number, wireType: number): void {
-    assert(field >= 1 && field <= FIELD_MAX, 'a field number must be 1 to 2^29 - 1')
-    if (field < 16 && this.#length < this.#buffer.length) this.#buffer[this.#length++] = (field << 3) | wireType
-    else this.varint(field * 8 + wireType)
+    if (field >= 1 && field < 16 && this.#length < this.#buffer.length)
+      this.#buffer[this.#length++] = (field << 3) | wireType
+    else {
+      assert(field >= 1 && field <= FIELD_MAX, 'a field number must be 1 to 2^29 - 1')
+      this.varint(field * 8 + wireType)
+    }
   }
 
   /** Bytes without a tag or length. */
@@ -215,17 +214,12 @@ export class Writer {
       this.#buffer.copyWithin(movedStart, start, this.#length)
       if (references !== undefined) for (const reference of references) reference.at += movedStart - start
     }
-    this.#length = lengthAt
-    this.#lengthVarint(size)
+    let at = lengthAt
+    let rest = size
+    for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) this.#buffer[at++] = (rest % 0x80) | 0x80
+    this.#buffer[at] = rest
     this.#length = movedStart + copiedSize
     return this
-  }
-
-  /** Writes a nested message's length prefix as a varint. The caller has left exactly enough space for it. */
-  #lengthVarint(size: number): void {
-    let at = this.#length
-    for (; size >= 0x80; size = Math.floor(size / 0x80)) this.#buffer[at++] = (size % 0x80) | 0x80
-    this.#buffer[at] = size
   }
 
   /** Returns the written bytes as a view of the writer's buffer, so nothing may be written afterwards. */
@@ -278,7 +272,7 @@ export class Reader {
   /** The next field's number, or 0 at the end. Read or `skip()` its value before the next call. */
   field(): number {
     if (this.#at >= this.#end) return 0
-    const tag = this.varint()
+    const tag = this.#bytes[this.#at]! < 0x80 ? this.#bytes[this.#at++]! : this.varint()
     const field = tag < 0x80 ? tag >>> 3 : Math.floor(tag / 8)
     if (field === 0 || field > FIELD_MAX) throw new DecodeError(`field number ${field}`)
     this.#wireType = tag & 7

@@ -83,14 +83,15 @@ export function encodeRecord(
   const extentsBytes = extents.reduce((sum, { length }) => sum + length, 0)
   const end = at.offset + HEADER_BYTES + extentsBytes + encoded.length
   const header = Buffer.allocUnsafe(HEADER_BYTES)
-  header.writeUInt32BE(salt, SALT)
-  header.writeUInt32BE(at.segment, SEGMENT)
-  header.writeUInt32BE(at.offset, OFFSET)
-  header.writeUInt32BE(extentsBytes, EXTENTS_BYTES)
-  header.writeUInt32BE(encoded.length, OPERATIONS_BYTES)
-  header.writeUInt32BE(Number(end >= endsAt), IS_LAST)
-  header.writeUInt32BE(crc32(encoded), OPERATIONS_CRC)
-  header.writeUInt32BE(crc32(header, 0, 0, HEADER_CRC), HEADER_CRC)
+  const fields = new DataView(header.buffer, header.byteOffset, HEADER_BYTES)
+  fields.setUint32(SALT, salt)
+  fields.setUint32(SEGMENT, at.segment)
+  fields.setUint32(OFFSET, at.offset)
+  fields.setUint32(EXTENTS_BYTES, extentsBytes)
+  fields.setUint32(OPERATIONS_BYTES, encoded.length)
+  fields.setUint32(IS_LAST, Number(end >= endsAt))
+  fields.setUint32(OPERATIONS_CRC, crc32(encoded))
+  fields.setUint32(HEADER_CRC, crc32(header, 0, 0, HEADER_CRC))
   return { at, next: after(at.segment, end, end >= endsAt), operations, encoded, parts: [header, ...extents, encoded] }
 }
 
