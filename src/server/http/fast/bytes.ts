@@ -5,7 +5,6 @@
 export type ParseResult = 'plain' | 'unfinished' | 'unsupported'
 
 const ZERO = 0x30
-const DOT = 0x2e
 const COLON = 0x3a
 /** Setting this bit turns an ASCII letter into lower case. It leaves a hyphen unchanged. */
 const LOWER_CASE = 0x20
@@ -14,24 +13,18 @@ const LOWER_CASE = 0x20
  */
 const LENGTH_DIGITS_MAX = 7
 
-const NAME = 1
-const TEXT = 2
-/** For each byte, whether it may occur in a header's name (`NAME`) and in other text (`TEXT`). */
+/** The classes of bytes: those of a header's name, of a host, a path and a query, and any printable ASCII. */
+export const IN = { name: 1, host: 2, path: 4, query: 8, text: 16 } as const
+const PATTERNS = { name: /[\w-]/, host: /[\w.-]/, path: /[!->@-~]/, query: /[!-~]/, text: /[ -~]/ }
 const classes = new Uint8Array(256)
-for (let byte = 0x20; byte < 0x7f; byte++)
-  classes[byte] = /[A-Za-z0-9_-]/.test(String.fromCharCode(byte)) ? NAME | TEXT : TEXT
+for (const [name, pattern] of Object.entries(PATTERNS))
+  for (let byte = 0; byte < 0x80; byte++)
+    if (pattern.test(String.fromCharCode(byte))) classes[byte]! |= IN[name as keyof typeof IN]
 
-/**
- * Whether a byte is printable ASCII. This parser accepts such bytes in header values and, except for the space, in
- * request targets.
- */
-export function isTextByte(byte: number): boolean {
-  return classes[byte] !== 0
-}
-
-/** Whether this parser accepts the byte in a header name: a letter, a digit, `_` or `-`. */
-export function isNameByte(byte: number): boolean {
-  return classes[byte] === (NAME | TEXT)
+/** The first position from `at` on whose byte is not of the class, or `end`. */
+export function skip(bytes: Buffer, at: number, end: number, byteClass: number): number {
+  while (at < end && (classes[bytes[at]!]! & byteClass) !== 0) at++
+  return at
 }
 
 /**
@@ -39,8 +32,7 @@ export function isNameByte(byte: number): boolean {
  * to node:http, and its `Host` header is then validated in ../router.ts.
  */
 export function isPlainHost(bytes: Buffer, start: number, end: number): boolean {
-  let at = start
-  while (at < end && (bytes[at] === DOT || isNameByte(bytes[at]!))) at++
+  const at = skip(bytes, start, end, IN.host)
   return at === end || (bytes[at] === COLON && readLength(bytes, at + 1, end) >= 0)
 }
 
@@ -64,8 +56,8 @@ export function match(bytes: Buffer, start: number, expected: Buffer): ParseResu
 }
 
 /**
- * Whether the bytes at `start` spell the name `lowerCase`, ignoring case. The caller must already have checked them
- * with `isNameByte`.
+ * Whether the bytes at `start` spell the name `lowerCase`, ignoring case. The caller must already have checked that they
+ * are a name.
  */
 export function isNameAt(bytes: Buffer, start: number, lowerCase: Buffer): boolean {
   for (let at = 0; at < lowerCase.length; at++) if ((bytes[start + at]! | LOWER_CASE) !== lowerCase[at]) return false

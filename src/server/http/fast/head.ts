@@ -1,5 +1,5 @@
 import { KEY_PATH } from '../paths.ts'
-import { type ParseResult, isNameAt, isNameByte, isPlainHost, isTextByte, match, readLength } from './bytes.ts'
+import { type ParseResult, IN, isNameAt, isPlainHost, match, readLength, skip } from './bytes.ts'
 
 /**
  * Parses the request line and headers of a simple request without node:http: one of `ROUTES`, and with a
@@ -268,13 +268,12 @@ export class HeadReader {
     if (found !== 'plain') return found
     let at = start + this.route.pathEnd
     this.keyStart = at
-    if (this.route.path === KEY_PATH)
-      while (at < bytes.length && bytes[at] !== SPACE && bytes[at] !== QUESTION_MARK && isTextByte(bytes[at]!)) at++
+    if (this.route.path === KEY_PATH) at = skip(bytes, at, bytes.length, IN.path)
     this.keyEnd = at
     if (bytes[at] === QUESTION_MARK) at++
     else if (at < bytes.length && bytes[at] !== SPACE) return 'unsupported'
     this.queryStart = at
-    while (at < bytes.length && bytes[at] !== SPACE && isTextByte(bytes[at]!)) at++
+    at = skip(bytes, at, bytes.length, IN.query)
     this.queryEnd = at
     const version = match(bytes, at, VERSION)
     if (version !== 'plain') return version
@@ -293,14 +292,14 @@ export class HeadReader {
         return bytes[at + 1] === LF ? 'plain' : 'unsupported'
       }
       const name = at
-      while (at < size && isNameByte(bytes[at]!)) at++
+      at = skip(bytes, at, size, IN.name)
       const nameSize = at - name
       if (at === size) break
       if (bytes[at] !== COLON || nameSize === 0) return 'unsupported'
       at++
       if (bytes[at] === SPACE) at++
       const value = at
-      while (at < size && isTextByte(bytes[at]!)) at++
+      at = skip(bytes, at, size, IN.text)
       if (at + 1 >= size) break
       if (bytes[at] !== CR || bytes[at + 1] !== LF) return 'unsupported'
       const known = knownByLength[nameSize]
