@@ -189,7 +189,7 @@ export class Rebalancer {
   onMemberConnected(member: MemberId): void {
     this.#reconciler.onMemberConnected(member)
     const { selfMember: self } = this.#node.cluster
-    if (self !== undefined) this.#coordinator.links.markResolved([self, member])
+    if (self !== undefined) this.#coordinator.avoided.onConnected(self, member)
   }
 
   /** How many client requests of each kind are waiting for the coordinator. */

@@ -34,8 +34,7 @@ function validateRevocationOfB(
   const validator = new MapChangeValidator(
     reports,
     fake({ isPresent: () => true, isAwaited: () => true }),
-    { current: [] },
-    fake({ isFull: () => false, staysFull: () => false })
+    fake({ has: () => false, staysFull: () => false })
   )
   return validator.validateRevocation(map, map.members.find(({ name }) => name === 'b')?.peer ?? B, () => true)
 }

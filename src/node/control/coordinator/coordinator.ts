@@ -22,17 +22,14 @@ import type { ClusterMap, GroupPlacement, MapCommand, PlanView } from '../../../
 import { AvailabilityTracker } from '../../cluster/index.ts'
 import type { ControlContext } from '../context.ts'
 import { AutoSplitPlanner } from './auto-split-planner.ts'
-import { BrokenLinkTracker } from './broken-link-tracker.ts'
+import { AvoidedMembers } from './avoided-members.ts'
 import { MapChangeValidator } from './map-change-validator.ts'
 import { ReplicaPlacer } from './replica-placer.ts'
-import type { UnusableReplica } from './replica-placer.ts'
-import { FullDiskTracker } from './full-disk-tracker.ts'
 import { HandoverPolicy } from './handover-policy.ts'
 import { countUnderReplicated } from './under-replication.ts'
 import { MasterReportStore } from './master-report-store.ts'
 import { ReplacementPolicy } from './replacements.ts'
 import { ScalePlanExecutor } from './scaling.ts'
-import { FailureBackoffTracker } from './failure-backoff-tracker.ts'
 
 /** Milliseconds between two checks of the placement. */
 const CHECK_EVERY_MS = 500
@@ -90,9 +87,8 @@ export class Coordinator {
   readonly autoSplits: AutoSplitPlanner
   readonly reports: MasterReportStore
   readonly availability: AvailabilityTracker
-  readonly links: BrokenLinkTracker
+  readonly avoided: AvoidedMembers
   readonly #node: ControlContext
-  readonly #replaceAfterMs: number
   readonly #placer: ReplicaPlacer
   readonly #scaling: ScalePlanExecutor
   /**
@@ -111,41 +107,25 @@ export class Coordinator {
   #nowMs = -Infinity
   #checkAtMs = 0
   #checkedMs = 0
-  readonly #fullDisks: FullDiskTracker
-  readonly #unusable: FailureBackoffTracker<UnusableReplica>
   /** The last result of `countUnderReplicated`, when it was computed, and for which map. */
   #missing: { readonly map: ClusterMap; readonly atMs: number; readonly count: number } | undefined
-  /**
-   * When this node began to see each member as present. Masters may not have heard yet from a member that has just
-   * appeared.
-   */
-  readonly #presentSinceMs = new Map<MemberId, number>()
 
   constructor(node: ControlContext) {
     const { replaceAfterMs, planStallMsMax, smallPartitionBytes, splitAfterMs } = node.options.tuning
     this.#node = node
     this.reports = new MasterReportStore(smallPartitionBytes)
-    this.#replaceAfterMs = replaceAfterMs
-    this.links = new BrokenLinkTracker(replaceAfterMs)
-    this.#unusable = new FailureBackoffTracker(
-      (one, other) => one.partition === other.partition && one.member === other.member,
-      replaceAfterMs
-    )
     this.availability = new AvailabilityTracker(node.health, replaceAfterMs)
-    this.#fullDisks = new FullDiskTracker(replaceAfterMs)
-    this.validator = new MapChangeValidator(this.reports, this.availability, this.#unusable, this.#fullDisks)
+    this.avoided = new AvoidedMembers(this.reports, this.availability, replaceAfterMs)
+    this.validator = new MapChangeValidator(this.reports, this.availability, this.avoided)
     this.replacements = new ReplacementPolicy(node.health, this.availability, this.reports, replaceAfterMs)
-    this.handovers = new HandoverPolicy(node.health, this.availability, this.reports, this.#fullDisks)
+    this.handovers = new HandoverPolicy(node.health, this.availability, this.reports, this.avoided)
     this.autoSplits = new AutoSplitPlanner(node.health, this.availability, this.reports, splitAfterMs)
     this.#placer = new ReplicaPlacer({
       reports: this.reports,
       availability: this.availability,
       validator: this.validator,
       handovers: this.handovers,
-      links: this.links,
-      unusable: this.#unusable,
-      fullDisks: this.#fullDisks,
-      isUnusable: (placement, member) => this.#isUnusable(placement, member)
+      avoided: this.avoided
     })
     this.#scaling = new ScalePlanExecutor(
       { placement: this.#placer, reports: this.reports, availability: this.availability, validator: this.validator },
@@ -168,14 +148,7 @@ export class Coordinator {
       // Run the coordinator's next check at once: a partition that is sealed for a merge serves no requests until the
       // merge is decided.
       if (placement.slice?.seal !== undefined) this.#checkAtMs = 0
-      this.#fullDisks.report(placement, this.#nowMs)
-      if (this.#isCoordinating) {
-        for (const member of placement.silent ?? []) {
-          if (this.#isOutOfReach(placement, member)) this.links.report([master, member], this.#checkedMs)
-        }
-        for (const member of placement.unusable ?? [])
-          this.#unusable.report({ partition: placement.partition, member }, this.#checkedMs)
-      }
+      this.avoided.report(placement, master, this.#isCoordinating, this.#nowMs)
     }
     this.#checkBy(this.#checkedMs + CHECK_EVERY_MS)
   }
@@ -248,8 +221,7 @@ export class Coordinator {
   #trackAbsences(nowMs: number): void {
     if (nowMs < this.#trackedMs + CHECK_EVERY_MS) return
     this.#trackedMs = nowMs
-    this.#fullDisks.tick(nowMs)
-    this.#trackPresence(nowMs)
+    this.avoided.update(this.#members, nowMs)
     if (this.#node.health.reachesMost && !this.#node.health.isOwnDiskHanging)
       this.availability.watch(this.#members, nowMs)
     else this.availability.pause()
@@ -257,15 +229,8 @@ export class Coordinator {
 
   /** The commands that the coordinator should propose now to change the cluster map. */
   #nextCommands(map: ClusterMap, nowMs: number): MapCommand[] {
-    this.#fullDisks.tick(nowMs)
-    this.#fullDisks.plan(
-      (member) =>
-        map.partitions.filter(({ id, replicas }) => replicas.includes(member) || this.reports.hasReplica(id, member))
-          .length
-    )
-    this.links.tick(nowMs)
-    this.#unusable.tick(nowMs)
-    this.#trackPresence(nowMs)
+    this.avoided.update(this.#members, nowMs)
+    this.avoided.updateQuotas(map)
     this.autoSplits.update(map, nowMs)
     const candidates = this.#placer.candidates(map, nowMs)
     const plan = runningPlan(map)
@@ -343,35 +308,6 @@ export class Coordinator {
   }
 
   /**
-   * Records since when each member has been continuously present (`#presentSinceMs`), and forgets the members that are
-   * absent.
-   */
-  #trackPresence(nowMs: number): void {
-    const present = new Set(this.#members.filter(this.availability.isPresent))
-    for (const member of this.#presentSinceMs.keys()) if (!present.has(member)) this.#presentSinceMs.delete(member)
-    for (const member of present) if (!this.#presentSinceMs.has(member)) this.#presentSinceMs.set(member, nowMs)
-  }
-
-  /**
-   * Whether a group's master has not heard from a member for `replaceAfterMs`, although this node has seen the member
-   * as present for at least that long. A firewall may separate the master and the member.
-   */
-  #isOutOfReach({ silent = [] }: GroupPlacement, member: MemberId): boolean {
-    return (
-      silent.includes(member) &&
-      this.#checkedMs - (this.#presentSinceMs.get(member) ?? Infinity) >= this.#replaceAfterMs
-    )
-  }
-
-  /**
-   * Whether a group's member should be replaced although it runs: the master does not reach it, or its replica is
-   * unusable.
-   */
-  #isUnusable(placement: GroupPlacement, member: MemberId): boolean {
-    return this.#isOutOfReach(placement, member) || placement.unusable?.includes(member) === true
-  }
-
-  /**
    * The new desired voters of the system partition, or undefined if they stay as they are or its master has not
    * reported yet. The choice starts from the current voters, not from the desired ones, so that another member is
    * chosen if a desired voter cannot join the group.
@@ -385,10 +321,10 @@ export class Coordinator {
     if (placement === undefined) return undefined
     const currentVoters = placement.voters
     const desired = map.systemVoters
-    const unreachable = this.links.unreachableFrom(placement.master)
     const isReached = (member: MemberId): boolean =>
-      !this.#isUnusable(placement, member) &&
-      (currentVoters.includes(member) || (this.#node.health.isConnected(member) ?? !unreachable.includes(member)))
+      !this.avoided.isUseless(placement, member) &&
+      (currentVoters.includes(member) ||
+        (this.#node.health.isConnected(member) ?? !this.avoided.has(member, 'broken-link', placement.master)))
     const { keepsRunning } = this.handovers
     const handsOver = this.handovers.isDue(map, { id: SYSTEM_PARTITION, replicas: desired }, nowMs)
     const isAwaited = (member: MemberId): boolean =>
@@ -411,7 +347,7 @@ export class Coordinator {
       mayBeThree: map.partitions.every(({ replicas }) => rolesOf(replicas).voters.length <= SAFE_VOTER_COUNT),
       isPresent: (member) => keepsRunning(member) && isAwaited(member) && isReached(member),
       isAwaited: (member) => isAwaited(member) && isReached(member),
-      isIsolated: (member) => keepsRunning(member) && isAwaited(member) && this.#isOutOfReach(placement, member)
+      isIsolated: (member) => keepsRunning(member) && isAwaited(member) && this.avoided.isOutOfReach(placement, member)
     })
     const isPremature = voters.length < SAFE_VOTER_COUNT && this.#isLeaveUncertain(map, currentVoters)
     // The order of the voters matters only in that the first one is the preferred coordinator.
@@ -456,8 +392,7 @@ export class Coordinator {
     this.#undesiredSince.set(member, since)
     // Whether the member would have sent a report by now if it were the master of a partition. Being present is not
     // enough: the member may have just failed, or may have returned so recently that its reports are still to come.
-    const wouldHaveReported =
-      this.#node.health.isRunning(member) && nowMs - (this.#presentSinceMs.get(member) ?? nowMs) >= REPORT_WAIT_MS
+    const wouldHaveReported = this.#node.health.isRunning(member) && this.avoided.presentMs(member) >= REPORT_WAIT_MS
     const isFree = (partition: PartitionId, mustReport: boolean): boolean => {
       const placement = this.reports.of(partition)
       if (placement === undefined) return !mustReport && wouldHaveReported

@@ -6,7 +6,7 @@ import { quorumOf } from '../../../core/replication/index.ts'
 import { PLACED_BY_FILE } from '../../../../protocols/cluster/index.ts'
 import type { ClusterMap } from '../../../../protocols/cluster/index.ts'
 import type { AvailabilityTracker, MemberHealth, RpcReply } from '../../cluster/index.ts'
-import type { FullDiskTracker } from './full-disk-tracker.ts'
+import type { AvoidedMembers } from './avoided-members.ts'
 import type { MasterReportStore } from './master-report-store.ts'
 
 /**
@@ -23,19 +23,19 @@ export class HandoverPolicy {
   readonly #health: MemberHealth
   readonly #availability: AvailabilityTracker
   readonly #reports: MasterReportStore
-  readonly #fullDisks: FullDiskTracker
+  readonly #avoided: AvoidedMembers
   readonly #stopping = new Map<MemberId, { readonly generation: Generation; readonly sinceMs: number }>()
 
   constructor(
     health: MemberHealth,
     availability: AvailabilityTracker,
     reports: MasterReportStore,
-    fullDisks: FullDiskTracker
+    avoided: AvoidedMembers
   ) {
     this.#health = health
     this.#availability = availability
     this.#reports = reports
-    this.#fullDisks = fullDisks
+    this.#avoided = avoided
   }
 
   /** Records that a member's process is stopping. The record is void once the member has a newer process. */
@@ -115,7 +115,9 @@ export class HandoverPolicy {
   /** The members that keep running, and have a replica of the partition or could take one. */
   #successors(map: ClusterMap, partition: PartitionId, nowMs: number): readonly MemberId[] {
     const hasSpace = (member: MemberId): boolean =>
-      partition === SYSTEM_PARTITION || !this.#fullDisks.isFull(member) || this.#reports.hasData(partition, member)
+      partition === SYSTEM_PARTITION ||
+      !this.#avoided.has(member, 'full-disk') ||
+      this.#reports.hasData(partition, member)
     return stayingMembers(map)
       .map(({ id }) => id)
       .filter((id) => this.keepsRunning(id) && this.#availability.isAwaited(map, id, nowMs) && hasSpace(id))

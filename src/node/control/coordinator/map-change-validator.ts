@@ -11,12 +11,8 @@ import {
 import type { ClusterMap, MapMember, MapPartition } from '../../../../protocols/cluster/index.ts'
 import type { AvailabilityTracker } from '../../cluster/index.ts'
 import { absentNames } from '../../cluster/index.ts'
-import type { FullDiskTracker } from './full-disk-tracker.ts'
+import type { AvoidedMembers } from './avoided-members.ts'
 import type { MasterReportStore } from './master-report-store.ts'
-
-interface RecentReplicas {
-  readonly current: ReadonlyArray<{ readonly partition: PartitionId; readonly member: MemberId }>
-}
 
 /**
  * Finds partitions that have lost their quorum, and tells which changes of the cluster are blocked by such partitions
@@ -25,21 +21,10 @@ interface RecentReplicas {
 export class MapChangeValidator {
   readonly #reports: MasterReportStore
   readonly #availability: AvailabilityTracker
-  readonly #unusable: RecentReplicas
-  readonly #fullDisks: FullDiskTracker
+  readonly #avoided: AvoidedMembers
 
-  /**
-   * @param unusable replicas of partitions that were recently reported as unusable (for example, unreadable) although
-   * their members were running
-   */
-  constructor(
-    reports: MasterReportStore,
-    availability: AvailabilityTracker,
-    unusable: RecentReplicas,
-    fullDisks: FullDiskTracker
-  ) {
-    this.#fullDisks = fullDisks
-    this.#unusable = unusable
+  constructor(reports: MasterReportStore, availability: AvailabilityTracker, avoided: AvoidedMembers) {
+    this.#avoided = avoided
     this.#reports = reports
     this.#availability = availability
   }
@@ -102,21 +87,15 @@ export class MapChangeValidator {
     others: readonly MapMember[],
     isFull: (member: MemberId) => boolean
   ): MapPartition | undefined {
-    const recent = this.#unusable.current
-    const full = others.map(({ id }) => id).filter(isFull)
+    const neededCount = Math.min(map.replicaCount, stayingMembers(map).filter(({ id }) => id !== member).length)
     return map.partitions.find(({ id }) => {
-      const withoutSpace = full.filter((other) => !this.#reports.hasData(id, other))
-      const unusable = [
-        ...(this.#reports.of(id)?.unusable ?? []),
-        ...withoutSpace,
-        ...recent.flatMap(({ partition, member: holder }) => (partition === id ? [holder] : []))
-      ]
-      const neededCount = Math.min(map.replicaCount, stayingMembers(map).filter((each) => each.id !== member).length)
-      return (
-        unusable.length > 0 &&
-        this.#reports.hasReplica(id, member) &&
-        others.filter((other) => !unusable.includes(other.id)).length < neededCount
+      const unable = others.filter(
+        ({ id: other }) =>
+          this.#reports.of(id)?.unusable?.includes(other) === true ||
+          this.#avoided.has(other, 'unusable-replica', id) ||
+          (isFull(other) && !this.#reports.hasData(id, other))
       )
+      return unable.length > 0 && this.#reports.hasReplica(id, member) && others.length - unable.length < neededCount
     })
   }
 
@@ -138,7 +117,7 @@ export class MapChangeValidator {
     const neededCount = others.length + lostCount >= map.replicaCount ? map.replicaCount : others.length
     const isIrreplaceable =
       awaited.length < neededCount ||
-      this.#withoutSuccessor(map, member, awaited, (other) => this.#fullDisks.staysFull(other)) !== undefined ||
+      this.#withoutSuccessor(map, member, awaited, (other) => this.#avoided.staysFull(other)) !== undefined ||
       map.partitions.some(
         (partition) => partition.replicas.includes(member) && this.isBeyondRepair(map, partition, nowMs)
       )
@@ -173,7 +152,7 @@ export class MapChangeValidator {
       map,
       member,
       others.filter(({ id }) => isPresent(id)),
-      (other) => this.#fullDisks.isFull(other)
+      (other) => this.#avoided.has(other, 'full-disk')
     )
     if (unmovable !== undefined)
       return `${name} has a replica of partition ${map.partitions.indexOf(unmovable)}, which cannot be moved, since too few other members can use one, or have free space for it: the health checks of the others say why`

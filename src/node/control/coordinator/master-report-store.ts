@@ -61,6 +61,11 @@ export class MasterReportStore {
     return this.#placements.get(partition)
   }
 
+  /** The members whose disks are nearly full, according to any report that was received after `sinceMs`. */
+  fullMembers(sinceMs: number): ReadonlySet<MemberId> {
+    return new Set(this.#placements.values().flatMap(({ full = [], receivedMs }) => (receivedMs > sinceMs ? full : [])))
+  }
+
   /** The reported voters of a partition, or the desired ones if it has had no master since this node's start. */
   votersOf({ id, replicas }: MapPartition): readonly MemberId[] {
     return this.#placements.get(id)?.voters ?? rolesOf(replicas).voters

@@ -16,16 +16,14 @@ import type { GroupRoles } from '../../../core/cluster-map/index.ts'
 import { crowding, formGroups, MoveBudget, nextMoves } from '../../../core/placement/index.ts'
 import type { BalanceInput, ReplicaGroups } from '../../../core/placement/index.ts'
 import { PLACED_BY_FILE } from '../../../../protocols/cluster/index.ts'
-import type { ClusterMap, GroupPlacement, MapCommand, MapPartition } from '../../../../protocols/cluster/index.ts'
+import type { ClusterMap, MapCommand, MapPartition } from '../../../../protocols/cluster/index.ts'
 import type { AvailabilityTracker } from '../../cluster/index.ts'
-import type { BrokenLinkTracker } from './broken-link-tracker.ts'
+import type { AvoidedMembers, Verdict } from './avoided-members.ts'
 import type { MapChangeValidator } from './map-change-validator.ts'
-import type { FullDiskTracker } from './full-disk-tracker.ts'
 import type { HandoverPolicy } from './handover-policy.ts'
 import type { MasterReportStore } from './master-report-store.ts'
 import { computeMoveLimits, MOVES_MAX, NO_LIMITS } from './move-limits.ts'
 import { groupAt } from './plan-steps.ts'
-import type { FailureBackoffTracker } from './failure-backoff-tracker.ts'
 
 /**
  * Some placement changes create no new replica, for example a change of the preferred master. One call of
@@ -41,39 +39,13 @@ function withFirstOf(replicas: readonly MemberId[], leaders: readonly MemberId[]
   return first === undefined ? replicas : [first, ...replicas.filter((member) => member !== first)]
 }
 
-/**
- * A replica that is unusable although its member runs, for example because the replica cannot be read
- * (`GroupPlacement.unusable`).
- */
-export interface UnusableReplica {
-  readonly partition: PartitionId
-  readonly member: MemberId
-}
-
-/** Members that are present (not known to be down), but might never finish receiving a new replica of any partition. */
-interface UnfitMembers {
-  readonly all: readonly MemberId[]
-  /**
-   * Of the members that might never finish receiving a new replica (`all`), those whose disks are full now, or that are
-   * flapping.
-   */
-  readonly unsteady: readonly MemberId[]
-}
-
 /** The parts of the coordinator that the placement of replicas depends on. */
 export interface ReplicaPlacerParts {
   readonly reports: MasterReportStore
   readonly availability: AvailabilityTracker
   readonly validator: MapChangeValidator
   readonly handovers: HandoverPolicy
-  readonly links: BrokenLinkTracker
-  readonly unusable: FailureBackoffTracker<UnusableReplica>
-  readonly fullDisks: FullDiskTracker
-  /**
-   * Whether a group's member should be replaced although it runs: the master does not reach it, or its replica is
-   * unusable.
-   */
-  isUnusable(placement: GroupPlacement, member: MemberId): boolean
+  readonly avoided: AvoidedMembers
 }
 
 /**
@@ -147,19 +119,11 @@ export class ReplicaPlacer {
     // A partition without a quorum cannot change before a voter returns. It is left out here, so that it does not delay
     // repairs of the others.
     const partitions = map.partitions.filter((partition) => !this.#parts.validator.isWithoutQuorum(partition))
-    const unfit = this.#unfit(present)
-    const avoided = partitions.map((partition) => this.#avoided(map, partition, present, unfit))
-    const attainable = partitions.map((partition, index) =>
-      this.#attainable(map, partition, avoided[index] ?? [], nowMs)
-    )
+    const verdicts = partitions.map(this.#parts.avoided.judge(map, present))
+    const attainable = partitions.map((partition, index) => this.#attainable(map, partition, verdicts[index]!, nowMs))
     // `current` omits voters that the master cannot reach and replicas for which a disk has no free space, so that
     // `nextMoves` replaces them. If there is no replacement, the partition keeps them.
-    const surplus = this.#surplus(map, present)
-    const current = partitions.map((partition, index) =>
-      (attainable[index] ?? []).filter(
-        (member) => !this.#isToBeReplaced(partition, member, avoided[index] ?? [], surplus)
-      )
-    )
+    const current = attainable.map((kept, index) => kept.filter((member) => !verdicts[index]!.evicted.includes(member)))
     // `busy` holds the partitions that are still moving, unless a desired replica would probably never be complete
     // (`#attainable`). `arriving` lists, for each member, the busy partitions that are moving to that member.
     const busy = new Set<number>()
@@ -180,7 +144,7 @@ export class ReplicaPlacer {
     const sizesBytes = partitions.map(({ id }) => this.#reports.weightOf(id))
     // Two members cannot agree on a time, so one of them is the preferred master of everything (`ClusterTime`).
     const isPair = members.length === 2 && map.replicaCount > 1
-    const avoids = (index: number, member: MemberId): boolean => avoided[index]?.includes(member) === true
+    const avoids = (index: number, member: MemberId): boolean => verdicts[index]!.avoided.includes(member)
     const { zoneOf, machineOf } = topologyIn(map)
     const preferredZone = preferredZoneOf(map)
     const input = { partitions: current, members, replicaCount: map.replicaCount, zoneOf, machineOf }
@@ -202,7 +166,7 @@ export class ReplicaPlacer {
     // Some members must not receive certain partitions (`avoided`). When balancing, `nextMoves` may choose such a
     // member for a missing replica and then drop that move, so the replica stays missing. In repair-only mode it never
     // chooses one. So if any member is avoided, try the repairs first.
-    const repairs = avoided.every((each) => each.length === 0) ? [] : movesOf(true)
+    const repairs = verdicts.every(({ avoided }) => avoided.length === 0) ? [] : movesOf(true)
     const moves = repairs.length > 0 ? repairs : movesOf(how !== 'balance' || isPair)
     const moved = new Map(moves.map(({ partition, to }) => [partition, to]))
     // Whether a partition has an unusable member and a possible replacement for it. The unusable member stays in the
@@ -219,7 +183,7 @@ export class ReplicaPlacer {
       ? map.systemVoters.slice(0, 1)
       : present.filter(
           (member) =>
-            preferredZone !== undefined && zoneOf(member) === preferredZone && !unfit.unsteady.includes(member)
+            preferredZone !== undefined && zoneOf(member) === preferredZone && !this.#parts.avoided.isUnsteady(member)
         )
     const commands = partitions.flatMap((partition, index): MapCommand[] => {
       const { id, replicas } = partition
@@ -280,49 +244,12 @@ export class ReplicaPlacer {
   ): (partition: MapPartition, to: readonly MemberId[]) => MemberId | undefined {
     if (map.replicaCount === PLACED_BY_FILE) return () => undefined
     const present = this.candidates(map, nowMs).filter(this.#availability.isPresent)
-    const unfit = this.#unfit(present)
+    const judge = this.#parts.avoided.judge(map, present)
     return (partition, to) => {
       const newMembers = to.filter((member) => !partition.replicas.includes(member))
       if (newMembers.length === 0) return undefined
-      const avoided = this.#avoided(map, { ...partition, replicas: to }, present, unfit)
-      return newMembers.find(
-        (member) => this.#parts.handovers.isStopping(member) || this.#isInfeasible(partition, member, avoided)
-      )
-    }
-  }
-
-  /** Whether a new replica on a member would probably never be complete. */
-  #isInfeasible({ id }: MapPartition, member: MemberId, avoided: readonly MemberId[]): boolean {
-    if (!avoided.includes(member)) return false
-    const placement = this.#reports.of(id)
-    return (
-      this.#parts.fullDisks.wasFull(member) ||
-      this.#unusableOn(id).includes(member) ||
-      (placement !== undefined &&
-        (this.#parts.isUnusable(placement, member) ||
-          this.#parts.links.unreachableFrom(placement.master).includes(member)))
-    )
-  }
-
-  /** The members whose replica of partition `id` was recently reported as unusable. */
-  #unusableOn(id: PartitionId): readonly MemberId[] {
-    return this.#parts.unusable.current.flatMap(({ partition, member }) => (partition === id ? [member] : []))
-  }
-
-  /**
-   * The members that are poor choices for a replica of any partition: their disk is or recently was full, they are
-   * flapping, or they have an unusable replica.
-   */
-  #unfit(present: readonly MemberId[]): UnfitMembers {
-    const { fullDisks, unusable } = this.#parts
-    // Avoid members with any unusable replica: the cause may be their disk, which could fail other partitions too.
-    const failing = unusable.current.map(({ member }) => member)
-    const unsteady = present.filter((member) => fullDisks.isFull(member) || this.#availability.isFlapping(member))
-    return {
-      all: present.filter(
-        (member) => unsteady.includes(member) || fullDisks.isAvoided(member) || failing.includes(member)
-      ),
-      unsteady
+      const { infeasible } = judge({ ...partition, replicas: to })
+      return newMembers.find((member) => this.#parts.handovers.isStopping(member) || infeasible.includes(member))
     }
   }
 
@@ -335,42 +262,11 @@ export class ReplicaPlacer {
     return commands.filter((command) => {
       if (command.kind !== 'place') return true
       const newMembers = command.to.filter((member) => !command.from.includes(member))
-      if (newMembers.some((member) => (counts.get(member) ?? 0) >= this.#parts.fullDisks.newReplicasMax(member)))
+      if (newMembers.some((member) => (counts.get(member) ?? 0) >= this.#parts.avoided.newReplicasMax(member)))
         return false
       for (const member of newMembers) counts.set(member, (counts.get(member) ?? 0) + 1)
       return true
     })
-  }
-
-  /**
-   * The running members that should not get a new replica of this partition, because it might never catch up: their
-   * disks are nearly full or cannot be read, the partition's master does not reach them, or they are flapping
-   * (`unsteady`). If that leaves too few members for all replicas, the list is narrowed until enough are left: first to
-   * the `unsteady` members, then to those of them that do not have the partition's data yet, and finally to an empty
-   * list.
-   */
-  #avoided(
-    map: ClusterMap,
-    { id, replicas }: MapPartition,
-    present: readonly MemberId[],
-    { all, unsteady }: UnfitMembers
-  ): readonly MemberId[] {
-    const placement = this.#reports.of(id)
-    // The likely master: the preferred one if it is present, otherwise the next replica's member that is present.
-    const master = replicas.find((member) => present.includes(member))
-    const useless =
-      placement === undefined
-        ? []
-        : [...(placement.silent ?? []), ...(placement.unusable ?? [])].filter((member) =>
-            this.#parts.isUnusable(placement, member)
-          )
-    useless.push(...(master === undefined ? [] : this.#parts.links.unreachableFrom(master)), ...this.#unusableOn(id))
-    const unfit = [all, unsteady, unsteady.filter((member) => !this.#reports.hasData(id, member)), []]
-    const choices =
-      useless.length === 0
-        ? unfit
-        : unfit.map((members) => present.filter((member) => members.includes(member) || useless.includes(member)))
-    return choices.find((avoided) => present.length - avoided.length >= map.replicaCount) ?? []
   }
 
   /**
@@ -379,7 +275,7 @@ export class ReplicaPlacer {
    */
   #preferConnectedMaster(replicas: readonly MemberId[]): readonly MemberId[] {
     const reachesAll = (member: MemberId): boolean =>
-      !this.#parts.links.unreachableFrom(member).some((other) => replicas.includes(other))
+      !replicas.some((other) => this.#parts.avoided.has(member, 'broken-link', other))
     const [first] = replicas
     if (first === undefined || reachesAll(first)) return replicas
     const connected = replicas.find((member) => this.#availability.isPresent(member) && reachesAll(member))
@@ -404,16 +300,17 @@ export class ReplicaPlacer {
       (member) => this.#availability.isPresent(member) && this.#reports.hasData(partition.id, member)
     )
     const handsOver = this.#parts.handovers.isDue(map, partition, nowMs)
+    const isFull = (member: MemberId): boolean => this.#parts.avoided.has(member, 'full-disk')
     const rank = (member: MemberId): number => {
       if (!this.#availability.isAwaited(map, member, nowMs)) return 3
       if (handsOver && !this.#availability.isPresent(member)) return 3
-      return mayYield && (this.#parts.fullDisks.isFull(member) || this.#parts.handovers.isStopping(member)) ? 2 : 1
+      return mayYield && (isFull(member) || this.#parts.handovers.isStopping(member)) ? 2 : 1
     }
     const beside = (member: MemberId): number => crowding(replicas, member, topologyIn(map))
     // Balancing moves a member without masterships to the front, but a full learner must not get a vote that way.
-    const fullLearner = rolesOf(partition.replicas).learners.find((member) => this.#parts.fullDisks.isFull(member))
+    const fullLearner = rolesOf(partition.replicas).learners.find(isFull)
     const last = replicas.find((member) => member === fullLearner) ?? replicas.at(-1)
-    const mayVote = last !== undefined && this.#availability.isPresent(last) && !this.#parts.fullDisks.isFull(last)
+    const mayVote = last !== undefined && this.#availability.isPresent(last) && !isFull(last)
     const learner = mayVote
       ? replicas.reduceRight((best, member) => (beside(member) > beside(best) ? member : best))
       : last
@@ -426,12 +323,7 @@ export class ReplicaPlacer {
    * a snapshot on a full disk is left out too. Otherwise a replica move would never end, because the old replica is
    * kept until that voter has its data. In a handover, all members that do not keep running are left out.
    */
-  #attainable(
-    map: ClusterMap,
-    partition: MapPartition,
-    avoided: readonly MemberId[],
-    nowMs: number
-  ): readonly MemberId[] {
+  #attainable(map: ClusterMap, partition: MapPartition, { infeasible }: Verdict, nowMs: number): readonly MemberId[] {
     const { id, replicas } = partition
     const { handovers } = this.#parts
     if (handovers.isDue(map, partition, nowMs)) return replicas.filter(handovers.keepsRunning)
@@ -442,8 +334,7 @@ export class ReplicaPlacer {
       voters.includes(member) && !(full.includes(member) && unavailable.includes(member))
     return replicas.filter(
       (member) =>
-        isKeptVoter(member) ||
-        (this.#availability.isAwaited(map, member, nowMs) && !this.#isInfeasible(partition, member, avoided))
+        isKeptVoter(member) || (this.#availability.isAwaited(map, member, nowMs) && !infeasible.includes(member))
     )
   }
 
@@ -472,41 +363,6 @@ export class ReplicaPlacer {
         to.length < replicas.length || hasSameReplicas(to, replicas) || !this.#reports.isSettled(partition)
       return isUnchanged || !mayMove([partition], to) ? [] : [{ kind: 'place', partition: id, from: replicas, to }]
     })
-  }
-
-  /**
-   * For each member whose disk has been full for too long, the partitions whose replicas should move to other members.
-   * The largest are chosen.
-   */
-  #surplus(map: ClusterMap, present: readonly MemberId[]): ReadonlyMap<MemberId, ReadonlySet<PartitionId>> {
-    const surplus = new Map<MemberId, ReadonlySet<PartitionId>>()
-    for (const member of present) {
-      const keptCount = this.#parts.fullDisks.keptCount(member)
-      if (keptCount === Infinity) continue
-      const held = map.partitions.filter(({ replicas }) => replicas.includes(member)).map(({ id }) => id)
-      const sizeOf = (partition: PartitionId): number => this.#reports.of(partition)?.slice?.sizeBytes ?? 0
-      surplus.set(
-        member,
-        new Set(held.sort((a, b) => sizeOf(b) - sizeOf(a)).slice(0, Math.max(0, held.length - keptCount)))
-      )
-    }
-    return surplus
-  }
-
-  /**
-   * Whether a member should be replaced although the group already has its desired voters and learners: the partition's
-   * master does not reach the member, its replica is unusable, or its disk is full. False if there are too few other
-   * members to replace it (see `#avoided`).
-   */
-  #isToBeReplaced(
-    { id, replicas }: MapPartition,
-    member: MemberId,
-    avoided: readonly MemberId[],
-    surplus: ReadonlyMap<MemberId, ReadonlySet<PartitionId>>
-  ): boolean {
-    const placement = this.#reports.of(id)
-    if (placement === undefined || !avoided.includes(member) || !this.#reports.isPlaced(id, replicas)) return false
-    return surplus.get(member)?.has(id) === true || this.#parts.isUnusable(placement, member)
   }
 
   /**
