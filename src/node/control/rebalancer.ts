@@ -78,7 +78,7 @@ export class Rebalancer {
     calls.on('placement-report', FROM_MEMBERS, ({ placements, diskHangsMs, faults }, from, nowMs) => {
       const member = cluster.memberOf(from)
       if (member === undefined) return
-      if (diskHangsMs !== undefined) health.disks.recordReport(member, diskHangsMs, nowMs)
+      if (diskHangsMs !== undefined) health.faults.recordHang(member, diskHangsMs, nowMs)
       if (faults !== undefined) health.faults.recordReport(member, faults, nowMs)
       coordinator.report(placements, member)
     })
@@ -217,7 +217,7 @@ export class Rebalancer {
     if (map !== undefined && map !== this.#map) this.#coordinator.reports.forgetMerged(map)
     this.#map = map
     const lateMs = Math.max(0, nowMs - commit.flushDueMs)
-    if (this.#node.health.disks.tick(lateMs, nowMs)) this.reports.send([], lateMs)
+    if (this.#node.health.faults.tick(lateMs, nowMs)) this.reports.send([], lateMs)
     if (map !== undefined && self !== undefined)
       this.#reconciler.tick(replicas.all, replicas.schedule.activity, map, self, nowMs)
     for (const part of this.#periodic) part.tick(nowMs)

@@ -41,7 +41,6 @@ export class IntegrityReporter {
     if (nowMs < this.#reportAtMs) return
     this.#reportAtMs = nowMs + REPORT_EVERY_MS
     const { cluster, health } = this.#node
-    health.faults.expire(nowMs)
     const faults = this.faults()
     if (cluster.selfMember === undefined || !(hasFaults(faults) || this.#hadFaults)) return
     this.#hadFaults = hasFaults(faults)

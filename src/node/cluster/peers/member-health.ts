@@ -2,8 +2,7 @@ import type { Generation, MemberId, PeerId } from '../../../base/index.ts'
 import { holdersOf, memberName } from '../../../core/cluster-map/index.ts'
 import type { ClusterMap } from '../../../../protocols/cluster/index.ts'
 import type { ClusterView } from '../cluster-view.ts'
-import { FaultyReplicaTracker } from './faulty-replica-tracker.ts'
-import { HangingDiskTracker } from './hanging-disk-tracker.ts'
+import { MemberFaults } from './member-faults.ts'
 import type { PeerHealth } from './peer-health.ts'
 
 /**
@@ -14,8 +13,7 @@ export class MemberHealth {
   readonly #self: PeerId
   readonly #cluster: ClusterView
   readonly #peers: PeerHealth
-  readonly disks = new HangingDiskTracker()
-  readonly faults = new FaultyReplicaTracker()
+  readonly faults = new MemberFaults()
 
   constructor(self: PeerId, cluster: ClusterView, peers: PeerHealth) {
     this.#self = self
@@ -30,7 +28,7 @@ export class MemberHealth {
   goneSinceMs(member: MemberId): number | undefined {
     const peer = this.#cluster.peerOf(member)
     if (peer === this.#self) return undefined
-    return peer === undefined ? -Infinity : (this.#peers.goneSinceMs(peer) ?? this.disks.sinceMs(member))
+    return peer === undefined ? -Infinity : (this.#peers.goneSinceMs(peer) ?? this.faults.hangsSinceMs(member))
   }
 
   isPresent(member: MemberId): boolean {
@@ -57,16 +55,11 @@ export class MemberHealth {
 
   /** Whether a member's process runs, but its disk hangs. */
   isHanging(member: MemberId): boolean {
-    return this.disks.sinceMs(member) !== undefined
+    return this.faults.hangsSinceMs(member) !== undefined
   }
 
-  /**
-   * Whether this node's own disk hangs. While it does, this node stops counting how long other members have been
-   * absent. The reason: `goneSinceMs` reports a member with a hanging disk as gone, so one fault that affects many
-   * disks, including this node's, would make many members look gone.
-   */
   get isOwnDiskHanging(): boolean {
-    return this.disks.isOwn
+    return this.faults.isOwnDiskHanging
   }
 
   /** Whether a member that is present has not responded lately, and may soon be declared dead. */
