@@ -140,7 +140,7 @@ suite('a plan that waits', ({ test }) => {
         validator: fake({ isWithoutQuorum: () => true, describeLostQuorum: () => 'partition 0 has no quorum' }),
         placement: fake({
           candidates: () => others,
-          placeReplicas: () => [],
+          nextCommands: () => [],
           padWithVoters: (_map, _partition, chosen) => chosen,
           createFeasibilityCheck: () => () => undefined,
           throttle: () => () => true
@@ -204,7 +204,7 @@ suite('a merge', ({ test }) => {
         validator: fake({ isWithoutQuorum: () => false, describeLostQuorum: () => '' }),
         placement: fake({
           candidates: () => [first, second],
-          placeReplicas: () => [],
+          nextCommands: () => [],
           padWithVoters: (_map, _partition, chosen) => chosen,
           createFeasibilityCheck: () => () => undefined,
           throttle: () => () => true
@@ -255,7 +255,7 @@ suite('a merge', ({ test }) => {
         validator: fake({ isWithoutQuorum: () => false, describeLostQuorum: () => '' }),
         placement: fake({
           candidates: () => [first, second],
-          placeReplicas: () => [],
+          nextCommands: () => [],
           padWithVoters: (_map, _partition, chosen) => chosen,
           createFeasibilityCheck: () => () => undefined,
           throttle: () => () => true
@@ -292,7 +292,7 @@ suite('a merge', ({ test }) => {
           validator: fake({ isWithoutQuorum: () => false, describeLostQuorum: () => '' }),
           placement: fake({
             candidates: () => [],
-            placeReplicas: () => [],
+            nextCommands: () => [],
             padWithVoters: (_map, _partition, chosen) => chosen,
             createFeasibilityCheck: () => () => undefined,
             throttle: () => () => true

@@ -2,6 +2,7 @@ import type { Generation, MemberId } from '../../../base/index.ts'
 import { autoSplitTarget, stayingMembers } from '../../../core/cluster-map/index.ts'
 import type { ClusterMap } from '../../../../protocols/cluster/index.ts'
 import type { AvailabilityTracker, MemberHealth, RpcReply } from '../../cluster/index.ts'
+import type { Facts } from './facts.ts'
 import type { MasterReportStore } from './master-report-store.ts'
 import { UntaggedShareTracker } from '../member/untagged-writes.ts'
 
@@ -18,12 +19,7 @@ export class AutoSplitPlanner {
   /** For each member that is present and not leaving, the time since which its current process has been present. */
   #present = new Map<MemberId, { readonly generation: Generation | undefined; readonly sinceMs: number }>()
 
-  constructor(
-    health: MemberHealth,
-    availability: AvailabilityTracker,
-    reports: MasterReportStore,
-    splitAfterMs: number
-  ) {
+  constructor({ health, availability, reports }: Facts, splitAfterMs: number) {
     this.#health = health
     this.#availability = availability
     this.#reports = reports

@@ -22,11 +22,7 @@ export class CoordinatorService {
   readonly #coordinator: Coordinator
   readonly #recovery: QuorumRecovery
   readonly #reports: PlacementReporter
-  #cachedResponses = {
-    atMs: -Infinity,
-    map: undefined as ClusterMap | undefined,
-    byCount: new Map<number | undefined, PlanResponse>()
-  }
+  #cached: { atMs: number; map: ClusterMap | undefined; byCount: Map<number | undefined, PlanResponse> } | undefined
 
   constructor(node: ControlContext, coordinator: Coordinator, recovery: QuorumRecovery, reports: PlacementReporter) {
     this.#node = node
@@ -170,11 +166,11 @@ export class CoordinatorService {
    */
   getPlanResponse(partitionCount: number | undefined, nowMs: number): PlanResponse {
     const map = this.#node.replicas.system.coordinatorMap
-    if (nowMs !== this.#cachedResponses.atMs || map !== this.#cachedResponses.map)
-      this.#cachedResponses = { atMs: nowMs, map, byCount: new Map() }
-    const { byCount } = this.#cachedResponses
-    if (!byCount.has(partitionCount)) byCount.set(partitionCount, this.#buildPlanResponse(partitionCount, nowMs))
-    return byCount.get(partitionCount)
+    if (nowMs !== this.#cached?.atMs || map !== this.#cached.map)
+      this.#cached = { atMs: nowMs, map, byCount: new Map() }
+    return this.#cached.byCount.getOrInsertComputed(partitionCount, () =>
+      this.#buildPlanResponse(partitionCount, nowMs)
+    )
   }
 
   #buildPlanResponse(partitionCount: number | undefined, nowMs: number): PlanResponse {

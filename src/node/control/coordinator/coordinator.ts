@@ -29,7 +29,7 @@ import { HandoverPolicy } from './handover-policy.ts'
 import { countUnderReplicated } from './under-replication.ts'
 import { MasterReportStore } from './master-report-store.ts'
 import { ReplacementPolicy } from './replacements.ts'
-import { ScalePlanExecutor } from './scaling.ts'
+import { ScalePlanExecutor, type PlanSize } from './scaling.ts'
 
 /** Milliseconds between two checks of the placement. */
 const CHECK_EVERY_MS = 500
@@ -117,18 +117,13 @@ export class Coordinator {
     this.availability = new AvailabilityTracker(node.health, replaceAfterMs)
     this.avoided = new AvoidedMembers(this.reports, this.availability, replaceAfterMs)
     this.validator = new MapChangeValidator(this.reports, this.availability, this.avoided)
-    this.replacements = new ReplacementPolicy(node.health, this.availability, this.reports, replaceAfterMs)
-    this.handovers = new HandoverPolicy(node.health, this.availability, this.reports, this.avoided)
-    this.autoSplits = new AutoSplitPlanner(node.health, this.availability, this.reports, splitAfterMs)
-    this.#placer = new ReplicaPlacer({
-      reports: this.reports,
-      availability: this.availability,
-      validator: this.validator,
-      handovers: this.handovers,
-      avoided: this.avoided
-    })
+    const facts = { health: node.health, availability: this.availability, reports: this.reports, avoided: this.avoided }
+    this.replacements = new ReplacementPolicy(facts, replaceAfterMs)
+    this.handovers = new HandoverPolicy(facts)
+    this.autoSplits = new AutoSplitPlanner(facts, splitAfterMs)
+    this.#placer = new ReplicaPlacer({ ...facts, validator: this.validator, handovers: this.handovers })
     this.#scaling = new ScalePlanExecutor(
-      { placement: this.#placer, reports: this.reports, availability: this.availability, validator: this.validator },
+      { ...facts, validator: this.validator, placement: this.#placer },
       planStallMsMax
     )
   }
@@ -232,7 +227,6 @@ export class Coordinator {
     this.avoided.update(this.#members, nowMs)
     this.avoided.updateQuotas(map)
     this.autoSplits.update(map, nowMs)
-    const candidates = this.#placer.candidates(map, nowMs)
     const plan = runningPlan(map)
     const commands: MapCommand[] = []
     const leavingCount = map.members.filter(({ leaving }) => leaving).length
@@ -245,13 +239,9 @@ export class Coordinator {
     const mayReboot = map.members.some(
       ({ id, machine }) => machine !== undefined && health.isPresent(id) && !health.isRunning(id)
     )
+    const how = isStale || mayReboot ? 'repair' : 'balance'
     if (plan !== undefined) commands.push(...this.#scaling.nextCommands(map, plan, nowMs))
-    else
-      commands.push(
-        ...(map.replicaCount !== PLACED_BY_FILE
-          ? this.#placer.placeReplicas(map, candidates, isStale || mayReboot ? 'repair' : 'balance', nowMs)
-          : this.#placer.completeGroups(map))
-      )
+    else commands.push(...this.#placer.nextCommands(map, how, nowMs))
     const voters = this.#systemVoters(map, nowMs)
     if (voters !== undefined && !(isStale && map.systemVoters.every(this.handovers.keepsRunning)))
       commands.push({ kind: 'place', partition: SYSTEM_PARTITION, from: map.systemVoters, to: voters })
@@ -388,19 +378,14 @@ export class Coordinator {
    * return or an operator runs `gokeydb recover`.
    */
   #isEmpty(map: ClusterMap, member: MemberId, nowMs: number): boolean {
-    const since = this.#undesiredSince.get(member) ?? map.epoch
-    this.#undesiredSince.set(member, since)
+    const since = this.#undesiredSince.getOrInsert(member, map.epoch)
     // Whether the member would have sent a report by now if it were the master of a partition. Being present is not
     // enough: the member may have just failed, or may have returned so recently that its reports are still to come.
     const wouldHaveReported = this.#node.health.isRunning(member) && this.avoided.presentMs(member) >= REPORT_WAIT_MS
     const isFree = (partition: PartitionId, mustReport: boolean): boolean => {
       const placement = this.reports.of(partition)
       if (placement === undefined) return !mustReport && wouldHaveReported
-      return (
-        (!mustReport || placement.mapEpoch >= since) &&
-        !placement.voters.includes(member) &&
-        !placement.learners.includes(member)
-      )
+      return (!mustReport || placement.mapEpoch >= since) && !this.reports.hasReplica(partition, member)
     }
     return (
       isFree(SYSTEM_PARTITION, true) &&
@@ -469,10 +454,7 @@ export class Coordinator {
    * @param unconfirmed members that may be about to stop permanently. Their partitions are counted too
    */
   countMissing(map: ClusterMap, nowMs: number, unconfirmed: ReadonlySet<MemberId>): number {
-    const repairs =
-      map.replicaCount !== PLACED_BY_FILE
-        ? this.#placer.placeReplicas(map, this.#placer.candidates(map, nowMs), 'repair-all', nowMs)
-        : this.#placer.completeGroups(map)
+    const repairs = this.#placer.nextCommands(map, 'repair-all', nowMs)
     const toRepair = new Set(repairs.flatMap((command) => (command.kind === 'place' ? [command.partition] : [])))
     if (this.#systemVoters(map, nowMs) !== undefined || this.#isMapWeakerThanData(map)) toRepair.add(SYSTEM_PARTITION)
     for (const group of map.replicaCount === PLACED_BY_FILE ? [] : groupsOf(map))
@@ -489,11 +471,7 @@ export class Coordinator {
   }
 
   /** Estimates the number of steps, and the bytes to move, for scaling the cluster to `partitionCount` partitions. */
-  estimate(
-    map: ClusterMap,
-    setting: PartitionSetting,
-    nowMs: number
-  ): { readonly stepCount: number; readonly sizeBytes: number } {
+  estimate(map: ClusterMap, setting: PartitionSetting, nowMs: number): PlanSize {
     return this.#scaling.estimate(map, partitionCountFor(map, setting), nowMs)
   }
 }

@@ -7,6 +7,7 @@ import { PLACED_BY_FILE } from '../../../../protocols/cluster/index.ts'
 import type { ClusterMap } from '../../../../protocols/cluster/index.ts'
 import type { AvailabilityTracker, MemberHealth, RpcReply } from '../../cluster/index.ts'
 import type { AvoidedMembers } from './avoided-members.ts'
+import type { Facts } from './facts.ts'
 import type { MasterReportStore } from './master-report-store.ts'
 
 /**
@@ -26,12 +27,7 @@ export class HandoverPolicy {
   readonly #avoided: AvoidedMembers
   readonly #stopping = new Map<MemberId, { readonly generation: Generation; readonly sinceMs: number }>()
 
-  constructor(
-    health: MemberHealth,
-    availability: AvailabilityTracker,
-    reports: MasterReportStore,
-    avoided: AvoidedMembers
-  ) {
+  constructor({ health, availability, reports, avoided }: Facts) {
     this.#health = health
     this.#availability = availability
     this.#reports = reports
@@ -73,7 +69,7 @@ export class HandoverPolicy {
     const atRisk = groupsOf(map).filter((group) => {
       if (!this.#possibleVoters(group).includes(member)) return false
       // Waiting for the failure detector's verdict is useful only if another member could take over a vote.
-      const voters = this.#votersOf(group)
+      const voters = this.#reports.votersOf(group)
       const hasSubstitute = this.#successors(map, group.id, nowMs).some((each) => !voters.includes(each))
       return this.#isAtRisk(group, (each) => this.keepsRunning(each) && !(hasSubstitute && unconfirmed.has(each)))
     })
@@ -83,19 +79,15 @@ export class HandoverPolicy {
     }
   }
 
-  #votersOf({ id, replicas }: Group): readonly MemberId[] {
-    return this.#reports.of(id)?.voters ?? rolesOf(replicas).voters
-  }
-
   /** The current voters, and those that the master may promote at any moment. */
   #possibleVoters(group: Group): readonly MemberId[] {
     const promoted = rolesOf(group.replicas).voters.filter(this.#availability.isPresent)
-    return [...new Set([...this.#votersOf(group), ...promoted])]
+    return [...new Set([...this.#reports.votersOf(group), ...promoted])]
   }
 
   /** Whether some configuration between the group's current and desired voters may have no quorum of running members. */
   #isAtRisk(group: Group, keepsRunning: (member: MemberId) => boolean): boolean {
-    const voterCount = Math.min(this.#votersOf(group).length, rolesOf(group.replicas).voters.length)
+    const voterCount = Math.min(this.#reports.votersOf(group).length, rolesOf(group.replicas).voters.length)
     return 2 * this.#possibleVoters(group).filter((member) => !keepsRunning(member)).length >= voterCount
   }
 
@@ -103,7 +95,7 @@ export class HandoverPolicy {
   #isPossible(map: ClusterMap, group: Group, nowMs: number): boolean {
     const isSystem = group.id === SYSTEM_PARTITION
     if (!isSystem && map.replicaCount === PLACED_BY_FILE) return false
-    const voters = this.#votersOf(group)
+    const voters = this.#reports.votersOf(group)
     // The system partition may shrink to three voters. No group shrinks to one, which would commit on a single disk.
     const voterCount = Math.min(rolesOf(group.replicas).voters.length, isSystem ? SAFE_VOTER_COUNT : Infinity)
     return (

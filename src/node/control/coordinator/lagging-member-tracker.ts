@@ -1,22 +1,21 @@
 import type { MemberId } from '../../../base/index.ts'
 import { memberName } from '../../../core/cluster-map/index.ts'
-import type { ClusterMap, MapPartition } from '../../../../protocols/cluster/index.ts'
+import type { ClusterMap, GroupPlacement, MapPartition } from '../../../../protocols/cluster/index.ts'
 import type { MasterReportStore } from './master-report-store.ts'
+import { trackSince } from './track-since.ts'
+
+const behindIn = ({ silent = [], unavailable = [], unusable = [] }: Partial<GroupPlacement> = {}): MemberId[] =>
+  silent.concat(unavailable, unusable)
 
 /**
- * Tracks members that have not died or left, but might fail to store what the masters send them: their disks are nearly
- * full, or a master does not hear from them. A plan has to know these members before it begins a merge, because they
- * can prolong an outage: a partition that is being merged serves no requests after a log entry called the seal, and the
- * merge has to wait until the partition's replicas have stored that entry.
+ * The running members that might not store what masters send them. One plan's merges need to know them, because a
+ * sealed partition serves no requests until its replicas have stored the seal.
  */
 export class LaggingMemberTracker {
   readonly #reports: MasterReportStore
   /** When each lagging member began to lag. */
   readonly #sinceMs = new Map<MemberId, number>()
-  /**
-   * Members whose disks are nearly full, according to any master. All reports are combined, because a master knows
-   * nothing about the disk of a member that has never responded to it.
-   */
+  /** Full disks according to any master, since one knows nothing of a member that has never responded to it. */
   #full: ReadonlySet<MemberId> = new Set()
   /** Members that did not store the last seal in time. */
   readonly #missed = new Set<MemberId>()
@@ -25,22 +24,11 @@ export class LaggingMemberTracker {
     this.#reports = reports
   }
 
-  /** Forgets which members have lagged. Called when another plan begins. */
-  reset(): void {
-    this.#sinceMs.clear()
-    this.#missed.clear()
-  }
-
   /** Updates which members are lagging, from the masters' last reports. Called regularly while a plan runs. */
   update(map: ClusterMap, nowMs: number): void {
-    const lagging = new Set(this.#missed)
-    this.#full = new Set(map.partitions.flatMap(({ id }) => this.#reports.of(id)?.full ?? []))
-    for (const { id } of map.partitions) {
-      const { full = [], silent = [], unavailable = [], unusable = [] } = this.#reports.of(id) ?? {}
-      for (const member of [...full, ...silent, ...unavailable, ...unusable]) lagging.add(member)
-    }
-    for (const member of this.#sinceMs.keys()) if (!lagging.has(member)) this.#sinceMs.delete(member)
-    for (const member of lagging) if (!this.#sinceMs.has(member)) this.#sinceMs.set(member, nowMs)
+    const reports = map.partitions.map(({ id }) => this.#reports.of(id))
+    this.#full = new Set(reports.flatMap((report) => report?.full ?? []))
+    trackSince(this.#sinceMs, [...this.#missed, ...this.#full, ...reports.flatMap((report) => behindIn(report))], nowMs)
   }
 
   /** Records that a merge was abandoned because these members had not stored the seal. */
@@ -63,8 +51,8 @@ export class LaggingMemberTracker {
    * the master knows of no problem.
    */
   describeLag(map: ClusterMap, { id }: Pick<MapPartition, 'id'>, member: MemberId): string | undefined {
-    const { full = [], silent = [], unavailable = [], unusable = [] } = this.#reports.of(id) ?? {}
-    const isBehind = [...silent, ...unavailable, ...unusable].includes(member)
+    const { full = [], unusable = [] } = this.#reports.of(id) ?? {}
+    const isBehind = behindIn(this.#reports.of(id)).includes(member)
     const isFull = full.includes(member) || (isBehind && this.#full.has(member))
     if (!isFull && !isBehind) return undefined
     const name = memberName(map, member)
@@ -81,8 +69,7 @@ export class LaggingMemberTracker {
    * problem after the member has failed to store a seal in time.
    */
   findSealBlocker(map: ClusterMap, partition: Pick<MapPartition, 'id'>, member: MemberId): string | undefined {
-    const { silent = [], unavailable = [], unusable = [] } = this.#reports.of(partition.id) ?? {}
-    const isCertain = this.#missed.has(member) || [...silent, ...unavailable, ...unusable].includes(member)
+    const isCertain = this.#missed.has(member) || behindIn(this.#reports.of(partition.id)).includes(member)
     return isCertain ? this.describeLag(map, partition, member) : undefined
   }
 }

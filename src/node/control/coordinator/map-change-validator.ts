@@ -12,7 +12,7 @@ import type { ClusterMap, MapMember, MapPartition } from '../../../../protocols/
 import type { AvailabilityTracker } from '../../cluster/index.ts'
 import { absentNames } from '../../cluster/index.ts'
 import type { AvoidedMembers } from './avoided-members.ts'
-import type { MasterReportStore } from './master-report-store.ts'
+import { isMajority, type MasterReportStore } from './master-report-store.ts'
 
 /**
  * Finds partitions that have lost their quorum, and tells which changes of the cluster are blocked by such partitions
@@ -31,8 +31,7 @@ export class MapChangeValidator {
 
   /** Whether too few of a partition's voters are present for a quorum. */
   isWithoutQuorum(partition: MapPartition): boolean {
-    const voters = this.#reports.votersOf(partition)
-    return 2 * voters.filter(this.#availability.isPresent).length <= voters.length
+    return !isMajority(this.#reports.votersOf(partition), this.#availability.isPresent)
   }
 
   /** Whether any partition has a quorum, but its master has not reported the voters since this node started. */
@@ -48,11 +47,7 @@ export class MapChangeValidator {
   hasDoubtfulQuorum(map: ClusterMap, member: MemberId, isRunning: (voter: MemberId) => boolean): boolean {
     return map.partitions.some((partition) => {
       const voters = this.#reports.votersOf(partition)
-      return (
-        voters.includes(member) &&
-        !this.isWithoutQuorum(partition) &&
-        2 * voters.filter(isRunning).length <= voters.length
-      )
+      return voters.includes(member) && !this.isWithoutQuorum(partition) && !isMajority(voters, isRunning)
     })
   }
 
@@ -72,8 +67,7 @@ export class MapChangeValidator {
    */
   isBeyondRepair(map: ClusterMap, partition: MapPartition, nowMs: number): boolean {
     if (!this.isWithoutQuorum(partition)) return false
-    const voters = this.#reports.votersOf(partition)
-    return 2 * voters.filter((member) => this.#availability.isAwaited(map, member, nowMs)).length <= voters.length
+    return !isMajority(this.#reports.votersOf(partition), (member) => this.#availability.isAwaited(map, member, nowMs))
   }
 
   /**
@@ -142,9 +136,8 @@ export class MapChangeValidator {
     const immovable = map.partitions.find(
       (partition) => partition.replicas.includes(member) && this.isWithoutQuorum(partition)
     )
-    if (immovable !== undefined) {
+    if (immovable !== undefined)
       return `${name} has a replica of partition ${map.partitions.indexOf(immovable)}, which cannot be moved, since it has no quorum while ${this.#absentVoters(map, immovable)} cannot be reached: start enough of them for a quorum first`
-    }
     const others = stayingMembers(map).filter(({ id }) => id !== member)
     const gone = others.filter(({ id }) => !isPresent(id))
     const presentCount = others.length - gone.length

@@ -1,6 +1,7 @@
 import { SYSTEM_PARTITION } from '../../../base/index.ts'
 import type { MemberId, PartitionId } from '../../../base/index.ts'
 import { hasSameRoles, isMergedAway, rolesOf } from '../../../core/cluster-map/index.ts'
+import type { Group } from '../../../core/cluster-map/index.ts'
 import type { ClusterMap, GroupPlacement, MapPartition } from '../../../../protocols/cluster/index.ts'
 
 /**
@@ -22,6 +23,9 @@ export interface ReportedPlacement extends GroupPlacement {
  */
 export const hasData = ({ voters, learners, incomplete }: GroupPlacement, member: MemberId): boolean =>
   (voters.includes(member) || learners.includes(member)) && incomplete?.includes(member) !== true
+
+export const isMajority = (voters: readonly MemberId[], counts: (voter: MemberId) => boolean): boolean =>
+  2 * voters.filter(counts).length > voters.length
 
 /**
  * The last report from the master of each partition's Raft group: which members have its replicas, and what
@@ -67,7 +71,7 @@ export class MasterReportStore {
   }
 
   /** The reported voters of a partition, or the desired ones if it has had no master since this node's start. */
-  votersOf({ id, replicas }: MapPartition): readonly MemberId[] {
+  votersOf({ id, replicas }: Group): readonly MemberId[] {
     return this.#placements.get(id)?.voters ?? rolesOf(replicas).voters
   }
 

@@ -4,6 +4,7 @@ import { PLACED_BY_FILE } from '../../../../protocols/cluster/index.ts'
 import type { ClusterMap, MapCommand, MapMember } from '../../../../protocols/cluster/index.ts'
 import type { AvailabilityTracker, MemberHealth } from '../../cluster/index.ts'
 import type { ControlContext } from '../context.ts'
+import type { Facts } from './facts.ts'
 import type { MasterReportStore } from './master-report-store.ts'
 
 /**
@@ -43,12 +44,7 @@ export class ReplacementPolicy {
   readonly #reports: MasterReportStore
   readonly #replaceAfterMs: number
 
-  constructor(
-    health: MemberHealth,
-    availability: AvailabilityTracker,
-    reports: MasterReportStore,
-    replaceAfterMs: number
-  ) {
+  constructor({ health, availability, reports }: Facts, replaceAfterMs: number) {
     this.#health = health
     this.#availability = availability
     this.#reports = reports

@@ -18,16 +18,17 @@ import type { BalanceInput, ReplicaGroups } from '../../../core/placement/index.
 import { PLACED_BY_FILE } from '../../../../protocols/cluster/index.ts'
 import type { ClusterMap, MapCommand, MapPartition } from '../../../../protocols/cluster/index.ts'
 import type { AvailabilityTracker } from '../../cluster/index.ts'
-import type { AvoidedMembers, Verdict } from './avoided-members.ts'
+import type { Verdict } from './avoided-members.ts'
+import type { Facts } from './facts.ts'
 import type { MapChangeValidator } from './map-change-validator.ts'
 import type { HandoverPolicy } from './handover-policy.ts'
-import type { MasterReportStore } from './master-report-store.ts'
+import { isMajority, type MasterReportStore } from './master-report-store.ts'
 import { computeMoveLimits, MOVES_MAX, NO_LIMITS } from './move-limits.ts'
 import { groupAt } from './plan-steps.ts'
 
 /**
  * Some placement changes create no new replica, for example a change of the preferred master. One call of
- * `placeReplicas` returns at most this many of them. Changes to small partitions are not counted.
+ * `nextCommands` returns at most this many of them. Changes to small partitions are not counted.
  */
 const LARGE_CHANGES_MAX = 8
 
@@ -40,12 +41,9 @@ function withFirstOf(replicas: readonly MemberId[], leaders: readonly MemberId[]
 }
 
 /** The parts of the coordinator that the placement of replicas depends on. */
-export interface ReplicaPlacerParts {
-  readonly reports: MasterReportStore
-  readonly availability: AvailabilityTracker
+export interface ReplicaPlacerParts extends Facts {
   readonly validator: MapChangeValidator
   readonly handovers: HandoverPolicy
-  readonly avoided: AvoidedMembers
 }
 
 /**
@@ -108,12 +106,9 @@ export class ReplicaPlacer {
    * @param how `repair` only replaces missing replicas, as far as the limits on concurrent moves allow. `repair-all`
    * does the same, but ignores those limits. `balance` repairs and balances.
    */
-  placeReplicas(
-    map: ClusterMap,
-    members: readonly MemberId[],
-    how: 'repair' | 'repair-all' | 'balance',
-    nowMs: number
-  ): readonly MapCommand[] {
+  nextCommands(map: ClusterMap, how: 'repair' | 'repair-all' | 'balance', nowMs: number): readonly MapCommand[] {
+    if (map.replicaCount === PLACED_BY_FILE) return this.#completeGroups(map)
+    const members = this.candidates(map, nowMs)
     const present = members.filter(this.#parts.handovers.keepsRunning)
     if (present.length === 0) return []
     // A partition without a quorum cannot change before a voter returns. It is left out here, so that it does not delay
@@ -344,7 +339,7 @@ export class ReplicaPlacer {
    * last resharding gets its replicas when it returns. If a partition's whole group was down, the replicas stay on
    * other members until enough of the group are back to take them all over.
    */
-  completeGroups(map: ClusterMap): MapCommand[] {
+  #completeGroups(map: ClusterMap): MapCommand[] {
     const goal = map.plan === undefined ? undefined : goalOf(map.plan)
     if (goal === undefined || goal.replicaCount !== PLACED_BY_FILE) return []
     const arriving = map.partitions.filter(
@@ -403,12 +398,8 @@ export class ReplicaPlacer {
     const placement = this.#reports.of(id)
     if (placement === undefined) return false
     const { voters, full = [], unavailable = [] } = placement
-    return (
-      2 *
-        voters.filter((member) => this.#availability.isPresent(member) && ![...full, ...unavailable].includes(member))
-          .length <=
-      voters.length
-    )
+    const unable = [...full, ...unavailable]
+    return !isMajority(voters, (member) => this.#availability.isPresent(member) && !unable.includes(member))
   }
 
   /**

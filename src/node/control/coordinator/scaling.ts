@@ -32,22 +32,17 @@ import type {
   PlanView,
   ScalePlan
 } from '../../../../protocols/cluster/index.ts'
-import type { AvailabilityTracker } from '../../cluster/index.ts'
+import type { Facts } from './facts.ts'
 import type { MapChangeValidator } from './map-change-validator.ts'
 import { LaggingMemberTracker } from './lagging-member-tracker.ts'
-import type { MasterReportStore } from './master-report-store.ts'
 import { groupAt, planSteps } from './plan-steps.ts'
 import type { PlannedPartition } from './plan-steps.ts'
 import type { ReplicaPlacer } from './replica-placer.ts'
 
 /** Milliseconds that a partition may stay sealed before the attempt to merge it is abandoned. */
 const SEALED_MS_MAX = 2000
-/**
- * The backoff after the first failed attempt to merge a partition, in ms. It doubles with each failure, because every
- * attempt blocks clients.
- */
-const MERGE_RETRY_MS = 3000
-const MERGE_RETRY_MS_MAX = 300_000
+/** The delays after failed attempts to merge a partition, in ms. They double, because each attempt blocks clients. */
+const MERGE_DELAYS = exponentialDelays(3000, 300_000)
 /** Maximum number of partitions that may be sealed at once. */
 const SEALS_MAX = 4
 /** A merged partition continues with the later time, so its keys expire early by as much as the slews' ends differ. */
@@ -59,12 +54,12 @@ const REPORT_AFTER_MS = 3000
 const COUNT_EVERY_MS = 500
 
 /** The parts of the coordinator that scaling works with. */
-export interface ScalingParts {
+export interface ScalingParts extends Pick<Facts, 'reports' | 'availability'> {
   readonly placement: ReplicaPlacer
-  readonly reports: MasterReportStore
-  readonly availability: AvailabilityTracker
   readonly validator: MapChangeValidator
 }
+
+export type PlanSize = Pick<ScalePlan, 'stepCount' | 'sizeBytes'>
 
 /** What one check of a running plan works on. */
 interface PlanCheck {
@@ -87,7 +82,9 @@ interface PlanProgress {
   advancedMs: number
   /** What the scaling plan waits for, as text for operators. Empty if this has not been determined yet. */
   waitingFor: string
-  readonly retries: Map<PlanStepKind, number>
+  /** For each partition whose merge timed out: the backoff until it is tried again. */
+  readonly backoffs: Map<PartitionId, Backoff>
+  mergeRetryCount: number
 }
 
 /**
@@ -105,9 +102,7 @@ export class ScalePlanExecutor {
    * the merge.
    */
   readonly #sealedMs = new Map<Epoch, number>()
-  /** For each partition whose merge timed out and was abandoned: the backoff until the merge may be tried again. */
-  readonly #retries = new Map<PartitionId, Backoff>()
-  readonly #lagging: LaggingMemberTracker
+  #lagging: LaggingMemberTracker
 
   /** @param stallMsMax how long a plan may go without progress before it is cancelled, in ms */
   constructor(parts: ScalingParts, stallMsMax: number) {
@@ -144,7 +139,7 @@ export class ScalePlanExecutor {
    * changed.
    */
   #updateProgress(map: ClusterMap, plan: ScalePlan, nowMs: number): PlanProgress {
-    if (this.#progress?.epoch !== plan.epoch) this.#lagging.reset()
+    if (this.#progress?.epoch !== plan.epoch) this.#lagging = new LaggingMemberTracker(this.#parts.reports)
     if (this.#progress?.epoch !== plan.epoch || this.#progress.state !== plan.state) {
       this.#progress = {
         epoch: plan.epoch,
@@ -153,9 +148,9 @@ export class ScalePlanExecutor {
         countAtMs: nowMs,
         advancedMs: nowMs,
         waitingFor: '',
-        retries: new Map()
+        backoffs: new Map(),
+        mergeRetryCount: 0
       }
-      this.#retries.clear()
     }
     const progress = this.#progress
     if (nowMs < progress.countAtMs) return progress
@@ -178,9 +173,7 @@ export class ScalePlanExecutor {
    */
   #placeReplicas(check: PlanCheck, how: 'repair' | 'balance'): readonly MapCommand[] {
     const { map, plan, nowMs } = check
-    const { placement } = this.#parts
-    const commands = placement.placeReplicas(map, placement.candidates(map, nowMs), how, nowMs)
-    return commands.filter((command) => {
+    return this.#parts.placement.nextCommands(map, how, nowMs).filter((command) => {
       const partition = command.kind === 'place' ? partitionById(map, command.partition) : undefined
       if (command.kind !== 'place' || partition === undefined) return true
       if (isMerging(map, partition.position)) return false
@@ -326,7 +319,7 @@ export class ScalePlanExecutor {
       const blocker = this.#findBlocker(check, right, target)
       if (blocker !== undefined)
         progress.waitingFor = `${blocker}, and partitions merge only while all their replicas follow`
-      else if (nowMs < (this.#retries.get(id)?.untilMs ?? 0))
+      else if (nowMs < (progress.backoffs.get(id)?.untilMs ?? 0))
         progress.waitingFor = `partition ${map.partitions.findIndex((partition) => partition.id === id)} could not be merged in time, and is tried again later`
       else if (this.#parts.reports.isSettled(left) && this.#parts.reports.isSettled(right)) {
         commands.push({ kind: 'seal', partition: id })
@@ -400,10 +393,8 @@ export class ScalePlanExecutor {
     }
     if (nowMs - sinceMs < SEALED_MS_MAX) return undefined
     this.#lagging.recordMissedSeal(seal?.unconfirmed.filter(this.#parts.availability.isPresent) ?? [])
-    const backoff = this.#retries.get(partition) ?? new Backoff(exponentialDelays(MERGE_RETRY_MS, MERGE_RETRY_MS_MAX))
-    backoff.recordFailure(nowMs)
-    this.#retries.set(partition, backoff)
-    progress.retries.set('merge', (progress.retries.get('merge') ?? 0) + 1)
+    progress.backoffs.getOrInsert(partition, new Backoff(MERGE_DELAYS)).recordFailure(nowMs)
+    progress.mergeRetryCount++
     return { kind: 'unseal', partition, epoch }
   }
 
@@ -595,11 +586,7 @@ export class ScalePlanExecutor {
    * Estimates how many steps it takes to reach `partitionCount`, and how many bytes must move. Both go into the plan's
    * `scale` command.
    */
-  estimate(
-    map: ClusterMap,
-    partitionCount: number,
-    nowMs: number
-  ): { readonly stepCount: number; readonly sizeBytes: number } {
+  estimate(map: ClusterMap, partitionCount: number, nowMs: number): PlanSize {
     const steps = this.#steps(map, { ...desiredShapeOf(map), partitionCount }, nowMs)
     return { stepCount: steps.length, sizeBytes: bytesOf(steps) }
   }
@@ -609,11 +596,9 @@ export class ScalePlanExecutor {
     const now = map.partitions.length
     const steps = this.#steps(map, { ...desiredShapeOf(map), partitionCount }, nowMs)
     return {
-      ...NO_PROGRESS,
+      ...idleView(now),
       state: 'proposed',
-      from: now,
       to: partitionCount,
-      now,
       stepsTotal: steps.length,
       bytesTotal: bytesOf(steps),
       left: steps.slice(0, PLAN_STEP_COUNT_MAX),
@@ -625,18 +610,7 @@ export class ScalePlanExecutor {
   view(map: ClusterMap, nowMs: number): PlanView {
     const now = map.partitions.length
     const { plan } = map
-    if (plan === undefined)
-      return {
-        ...NO_PROGRESS,
-        state: 'none',
-        from: now,
-        to: now,
-        now,
-        stepsTotal: 0,
-        bytesTotal: 0,
-        left: [],
-        stages: []
-      }
+    if (plan === undefined) return idleView(now)
     const isRunning = runningPlan(map) !== undefined
     const remaining = isRunning ? this.#steps(map, goalOf(plan), nowMs) : []
     const progress =
@@ -644,6 +618,8 @@ export class ScalePlanExecutor {
         ? this.#progress
         : undefined
     const [begin, end] = plan.state === 'running' || plan.state === 'done' ? [plan.from, plan.to] : [plan.to, plan.from]
+    const leftMs = progress && Math.max(0, Math.round(progress.advancedMs + this.#stallMsMax - nowMs))
+    const running = progress && { ...progress, deadlineMs: mayTimeOut(plan) ? leftMs : undefined }
     const stepsTotal = Math.max(plan.stepCount, remaining.length)
     const bytesTotal = Math.max(plan.sizeBytes, bytesOf(remaining))
     return {
@@ -657,19 +633,7 @@ export class ScalePlanExecutor {
       bytesDone: bytesTotal - bytesOf(remaining),
       waitingFor: progress !== undefined && nowMs - progress.advancedMs >= REPORT_AFTER_MS ? progress.waitingFor : '',
       reason: plan.reason,
-      stages: stagesOf(
-        begin.partitionCount,
-        end.partitionCount,
-        remaining,
-        progress === undefined
-          ? undefined
-          : {
-              deadlineMs: mayTimeOut(plan)
-                ? Math.max(0, Math.round(progress.advancedMs + this.#stallMsMax - nowMs))
-                : undefined,
-              retries: progress.retries
-            }
-      ),
+      stages: stagesOf(begin.partitionCount, end.partitionCount, remaining, running),
       left: remaining.slice(0, PLAN_STEP_COUNT_MAX)
     }
   }
@@ -683,7 +647,7 @@ function stagesOf(
   from: number,
   to: number,
   remaining: readonly PlanStep[],
-  running: { readonly deadlineMs: number | undefined; readonly retries: ReadonlyMap<PlanStepKind, number> } | undefined
+  running: { readonly deadlineMs: number | undefined; readonly mergeRetryCount: number } | undefined
 ): PlanStage[] {
   const kinds: readonly PlanStepKind[] = from === to ? ['move'] : [from < to ? 'split' : 'merge', 'move']
   const current = kinds.find((kind) => remaining.some((step) => step.kind === kind))
@@ -695,11 +659,20 @@ function stagesOf(
         ? 'running'
         : 'waiting',
     deadlineMs: kind === current ? running?.deadlineMs : undefined,
-    retries: running?.retries.get(kind) ?? 0
+    retries: kind === 'merge' ? (running?.mergeRetryCount ?? 0) : 0
   }))
 }
 
-const NO_PROGRESS = { stepsDone: 0, bytesDone: 0, waitingFor: '', reason: '' }
+const NO_STEPS = { stepsTotal: 0, stepsDone: 0, bytesTotal: 0, bytesDone: 0, left: [], stages: [] }
+const idleView = (now: number): PlanView => ({
+  ...NO_STEPS,
+  state: 'none',
+  from: now,
+  to: now,
+  now,
+  waitingFor: '',
+  reason: ''
+})
 /**
  * The total bytes that the steps move. Capped at a safe integer, because the sizes come from the reports of other
  * nodes.

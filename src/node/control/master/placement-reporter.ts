@@ -28,14 +28,8 @@ export class PlacementReporter {
   readonly #cluster: ClusterView
   readonly #calls: RpcDispatcher
   readonly #coordinator: Coordinator
-  /**
-   * Whether this node is one of those to which the partitions' masters send their replica placement reports. It is
-   * cached with the cluster map from which it was computed.
-   */
-  #listening: { readonly map: ClusterMap | undefined; readonly isListener: boolean } = {
-    map: undefined,
-    isListener: false
-  }
+  /** `isListener` is needed for every partition, so it is cached with its map. */
+  #listening: { readonly map?: ClusterMap | undefined; readonly isListener: boolean } = { isListener: false }
 
   constructor(cluster: ClusterView, calls: RpcDispatcher, coordinator: Coordinator) {
     this.#cluster = cluster
@@ -81,7 +75,6 @@ export class PlacementReporter {
   get isListener(): boolean {
     const { map } = this.#cluster
     if (map !== this.#listening.map) {
-      // Cache the result per cluster map, because this runs for every partition.
       const self = this.#cluster.selfMember
       this.#listening = { map, isListener: map !== undefined && self !== undefined && listenersOf(map).includes(self) }
     }

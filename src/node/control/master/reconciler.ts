@@ -1,4 +1,4 @@
-import { SYSTEM_PARTITION, toTerm } from '../../../base/index.ts'
+import { LeakyCounter, SYSTEM_PARTITION, toTerm } from '../../../base/index.ts'
 import type { Epoch, MemberId, PartitionId } from '../../../base/index.ts'
 import {
   desiredReplicasOf,
@@ -24,8 +24,6 @@ import type { PlacementReporter } from './placement-reporter.ts'
 import { nextSliceCommand } from './range-steps.ts'
 import type { ReplicaRemovalGuard } from './replica-removal-guard.ts'
 import { spareReplicaPolicyOf, withoutSpares } from './spare-replicas.ts'
-import { addUnusableTime } from './unusable-replicas.ts'
-import type { UnusableReplicaTimes } from './unusable-replicas.ts'
 
 /** Milliseconds between two checks while some group does not have its desired replicas or buckets. */
 const STEP_EVERY_MS = 100
@@ -71,8 +69,12 @@ const UNHEARD_TIMEOUTS = 2
  */
 const JUST_RESPONDED_SHARE = 0.6
 
+/** The lists of followers with a problem that a report may have. */
+const PROBLEMS = ['full', 'silent', 'unavailable', 'unusable', 'incomplete'] as const
+type Problems = Readonly<Record<(typeof PROBLEMS)[number], readonly MemberId[]>>
+
 /** The state of one group whose master is this node, as of its last report. */
-interface Progress {
+interface Progress extends Problems {
   readonly term: number
   readonly desired: readonly MemberId[]
   readonly configuration: LoggedConfiguration
@@ -81,11 +83,6 @@ interface Progress {
    * While the partition is sealed: how many of its replicas have not stored the sealed state yet. Otherwise undefined.
    */
   readonly unconfirmedCount: number | undefined
-  readonly full: readonly MemberId[]
-  readonly silent: readonly MemberId[]
-  readonly unavailable: readonly MemberId[]
-  readonly unusable: readonly MemberId[]
-  readonly incomplete: readonly MemberId[]
   readonly isSettled: boolean
   reportedMs: number
 }
@@ -114,11 +111,8 @@ export class PlacementReconciler {
    * removed.
    */
   readonly #retryAtMs = new Map<PartitionId, number>()
-  /**
-   * For each Raft group whose master is this node: how long each follower's replica has been unusable, or silent in
-   * Raft although its node is reachable.
-   */
-  readonly #unusableTimes = new Map<PartitionId, UnusableReplicaTimes>()
+  /** For each group that this node leads: how long each follower's replica has been useless, as of `atMs`. */
+  readonly #unusableTimes = new Map<PartitionId, { atMs: number; counters: Map<MemberId, LeakyCounter> }>()
   /** The members to which partitions' masters send their reports on where the replicas are. */
   #listeners: readonly MemberId[] = []
   #checkAtMs = 0
@@ -247,12 +241,15 @@ export class PlacementReconciler {
     // rarely.
     const silenceMs = Math.max(this.#replaceAfterMs, this.#silenceMsMax)
     const { followers } = replica.group
-    const silent = followers
-      .filter(({ member, silentSinceMs }) => nowMs - silentSinceMs >= silenceMs && !this.#isReached(member))
-      .map(({ member }) => member)
-    const unusable = this.#unusable(replica, nowMs)
-    const unavailable = this.#unavailable(followers, nowMs)
-    const lacking = this.#incomplete(replica, map, known?.incomplete ?? [], nowMs)
+    const problems: Problems = {
+      full,
+      silent: followers
+        .filter(({ member, silentSinceMs }) => nowMs - silentSinceMs >= silenceMs && !this.#isReached(member))
+        .map(({ member }) => member),
+      unusable: this.#unusable(replica, nowMs),
+      unavailable: this.#unavailable(followers, nowMs),
+      incomplete: this.#incomplete(replica, map, known?.incomplete ?? [], nowMs)
+    }
     const isUnchanged =
       known !== undefined &&
       isSameList(known.desired, desired) &&
@@ -260,15 +257,11 @@ export class PlacementReconciler {
       known.term === term &&
       known.sliceVersion === sliceVersion &&
       known.unconfirmedCount === seal?.unconfirmed.length &&
-      isSameList(known.full, full) &&
-      isSameList(known.silent, silent) &&
-      isSameList(known.unavailable, unavailable) &&
-      isSameList(known.unusable, unusable) &&
-      isSameList(known.incomplete, lacking)
+      PROBLEMS.every((kind) => isSameList(known[kind], problems[kind]))
     const isDue =
       !isUnchanged ||
       nowMs - known.reportedMs >=
-        (known.isSettled && !this.#areReportsAwaited && unavailable.length === 0
+        (known.isSettled && !this.#areReportsAwaited && problems.unavailable.length === 0
           ? REPORT_SETTLED_EVERY_MS
           : REPORT_MOVING_EVERY_MS)
     if (!isDue && known.isSettled && !replica.group.isAnyLogLost && !this.#hasOtherBuckets(replica, map))
@@ -285,45 +278,20 @@ export class PlacementReconciler {
     // Report a change of the voters to the coordinator only once it is committed, because the coordinator uses these
     // reports to decide when a new node is ready.
     const roles = isSameList(latestRoles.voters, committedRoles.voters) ? latestRoles : committedRoles
-    // Members without complete data. This includes any learner that `#step` has just added, which has no data yet.
-    const incomplete = [
-      ...lacking,
-      ...roles.learners.filter(
-        (member) => !configuration.learners.includes(member) && !configuration.voters.includes(member)
-      )
-    ]
-    this.#progress.set(partition, {
-      term,
-      desired,
-      configuration,
-      sliceVersion,
-      unconfirmedCount: seal?.unconfirmed.length,
-      full,
-      silent,
-      unavailable,
-      unusable,
-      incomplete,
-      isSettled,
-      reportedMs: nowMs
-    })
+    // A learner that `#step` has just added has no data yet either.
+    const added = roles.learners.filter(
+      (member) => ![...configuration.voters, ...configuration.learners].includes(member)
+    )
+    const reported: Problems = { ...problems, incomplete: [...problems.incomplete, ...added] }
+    const state = { term, desired, configuration, sliceVersion, unconfirmedCount: seal?.unconfirmed.length }
+    this.#progress.set(partition, { ...state, ...reported, isSettled, reportedMs: nowMs })
     const [{ keyCount }, slewEndMs = 0] = [replica.machine, slice?.catalog?.slewEndMs]
     const report: SliceReport | undefined =
       slice === undefined
         ? undefined
         : { range: slice.range, keyCount, sizeBytes: slice.sizeBytes, seal, ...(slewEndMs > 0 && { slewEndMs }) }
-    return {
-      partition,
-      term,
-      index: configuration.index,
-      ...roles,
-      slice: report,
-      mapEpoch: map.epoch,
-      ...(full.length === 0 ? {} : { full }),
-      ...(silent.length === 0 ? {} : { silent }),
-      ...(unavailable.length === 0 ? {} : { unavailable }),
-      ...(unusable.length === 0 ? {} : { unusable }),
-      ...(incomplete.length === 0 ? {} : { incomplete })
-    }
+    const lists = Object.fromEntries(Object.entries(reported).filter(([, members]) => members.length > 0))
+    return { partition, term, index: configuration.index, ...roles, slice: report, mapEpoch: map.epoch, ...lists }
   }
 
   /**
@@ -394,11 +362,18 @@ export class PlacementReconciler {
       .map(({ member }) => member)
     const known = this.#unusableTimes.get(partition)
     if (useless.length === 0 && known === undefined) return []
-    const unusableTimes = addUnusableTime(known, useless, { nowMs, msMax: this.#replaceAfterMs })
-    if (unusableTimes.counters.size === 0) this.#unusableTimes.delete(partition)
-    else this.#unusableTimes.set(partition, unusableTimes)
+    const counters = new Map(useless.map((member) => [member, new LeakyCounter(this.#replaceAfterMs, 1)]))
+    const passedMs = nowMs - (known?.atMs ?? nowMs)
+    for (const [member, counter] of known?.counters ?? []) {
+      // Drain instead of resetting, so that a replica that fails again soon after each repair is noticed too.
+      if (useless.includes(member)) counter.add(passedMs)
+      else counter.drain(passedMs)
+      if (counter.ms > 0) counters.set(member, counter)
+    }
+    if (counters.size === 0) this.#unusableTimes.delete(partition)
+    else this.#unusableTimes.set(partition, { atMs: nowMs, counters })
     this.#checkBy(nowMs + CHECK_EVERY_MS)
-    return [...unusableTimes.counters].filter(([, { ms }]) => ms >= this.#replaceAfterMs).map(([member]) => member)
+    return [...counters].filter(([, { ms }]) => ms >= this.#replaceAfterMs).map(([member]) => member)
   }
 
   /**
@@ -514,9 +489,8 @@ export class PlacementReconciler {
    */
   #isSplitDue(partition: PartitionId, map: ClusterMap, nowMs: number): boolean {
     const position = partitionById(map, partition)?.position ?? 0
-    const splitAtMs = this.#splitAtMs.get(partition) ?? nowMs + (position % SPLITS_IN_TURN) * SPLIT_EVERY_MS
-    this.#splitAtMs.set(partition, splitAtMs)
-    if (nowMs < splitAtMs) return false
+    if (nowMs < this.#splitAtMs.getOrInsert(partition, nowMs + (position % SPLITS_IN_TURN) * SPLIT_EVERY_MS))
+      return false
     this.#splitAtMs.delete(partition)
     return true
   }
@@ -568,21 +542,11 @@ export class PlacementReconciler {
       return
     }
     const proposal = replica.changeConfiguration(step, nowMs)
-    const reason = proposal.kind === 'rejected' ? proposal.reason : undefined
-    if (reason === undefined)
-      this.#node.log.info('a replica set changes', {
-        partition: replica.partition,
-        step: step.kind,
-        member: step.member,
-        voters: configuration.voters.length
-      })
-    else if (reason === 'invalid')
-      this.#node.log.warn('a replica set did not change', {
-        partition: replica.partition,
-        step: step.kind,
-        member: step.member,
-        reason
-      })
+    const fields = { partition: replica.partition, step: step.kind, member: step.member }
+    if (proposal.kind !== 'rejected')
+      this.#node.log.info('a replica set changes', { ...fields, voters: configuration.voters.length })
+    else if (proposal.reason === 'invalid')
+      this.#node.log.warn('a replica set did not change', { ...fields, reason: proposal.reason })
   }
 
   /**
