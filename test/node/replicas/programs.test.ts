@@ -96,6 +96,26 @@ suite('programs in a cluster', ({ test }) => {
     expect.ok(await world.until(() => recordCounts(world)[0] === 0, 60_000))
   })
 
+  test('a steady stream of plain writes starves no program', async () => {
+    const world = await startGrownCluster('steady writes', 'abc', 1, { flushUsMin: 5000, flushUsMax: 5000 })
+    const master = world.node(masterOf(world))
+    const key = Buffer.from('k')
+    let reply: Reply | undefined
+    for (let ms = 0; ms < 300 && reply === undefined; ms++) {
+      master.write({ op: 'set', key, value: key }, OPTIONS, () => {})
+      if (ms === 50)
+        master.driver!.store.run(
+          { database: 1, protocol: 2, steps: [stepOf(['rpush', 'q', 'x'])] },
+          OPTIONS,
+          (response) => {
+            reply = replyOf(response)
+          }
+        )
+      await world.run(1)
+    }
+    expect.is(reply, 1)
+  })
+
   test('WATCH notices a key that was created and deleted, after a failover and after a restart', async () => {
     const world = await startGrownCluster('tombstones', 'abc', 1)
     const master = masterOf(world)

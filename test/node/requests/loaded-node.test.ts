@@ -48,4 +48,18 @@ suite('a loaded node', ({ test }) => {
     expect.ok(await world.until(() => kinds.length === 301, 100))
     expect.equal(new Set(kinds), new Set(['set']))
   })
+
+  test('rejects forwarded writes beyond four times its own limit', async () => {
+    const options = { replicas: 1, tuning: { requestsMax: 4 }, flushUsMin: 20_000, flushUsMax: 20_000 }
+    const world = await startGrownCluster('forwarded writes', 'abcdef', 1, options)
+    const rejections = new Set<string>()
+    world.network.onSent = (_from, _to, channel, payload) => {
+      for (const message of channel === 'kv' ? decodeKvFrame(payload) : [])
+        if (message.kind === 'response' && message.response.kind === 'failed') rejections.add(message.response.reason)
+    }
+    const kinds: string[] = []
+    for (const name of 'bcdef') setAll(world.node(name), 4, kinds)
+    expect.ok(await world.until(() => kinds.length === 20, 6000))
+    expect.equal([...rejections], ['17 forwarded requests are waiting'])
+  })
 })

@@ -5,6 +5,7 @@ import { isMasterIn } from '../../../src/node/store/transactions/two-phase-rpc.t
 import { expect, suite } from '../../harness.ts'
 import { OPTIONS, partsOf } from '../program-world.ts'
 import { execute, K0, K1, K2, masterFor, startPartitioned } from '../two-phase-world.ts'
+import { appendTo, rejectCommits } from './fault-world.ts'
 
 const UNKNOWN_LOCK = { partition: 0, term: 99, index: 99 }
 
@@ -53,5 +54,23 @@ suite('a master in two-phase commit, which may have been deposed', ({ test }) =>
       expect.equal(await call(world, { kind: 'status', lockId: UNKNOWN_LOCK, batch }), { kind: 'status', status })
     }
     expect.equal([isMasterIn(queue, term - 1), isMasterIn(queue, term)], [false, true])
+  })
+})
+
+suite('a write to a locked key', ({ test }) => {
+  test('stays out of the log until the lock ends', async () => {
+    const world = await startPartitioned('a')
+    const allowCommits = rejectCommits(world)
+    await appendTo(world, K1, K2)
+    const { replica, locks } = masterFor(world, K1).queue
+    const { lastIndex } = replica.group
+    let kind: string | undefined
+    world
+      .node('a')
+      .write({ op: 'set', key: Buffer.from(K1), value: Buffer.from('v') }, OPTIONS, (result) => (kind = result.kind))
+    await world.run(500)
+    expect.equal([locks.lock !== undefined, kind, replica.group.lastIndex], [true, undefined, lastIndex])
+    allowCommits()
+    expect.ok(await world.until(() => kind === 'set', 5000))
   })
 })
