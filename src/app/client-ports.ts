@@ -101,7 +101,7 @@ export async function openClientPorts(
   }
   const redis: RedisServer = new RedisServer(
     { ...api, timeMs, adapterStats },
-    { ...buildRedisOptions(settings, connectionsMax, budgets), scripts },
+    { ...buildRedisOptions(settings, connectionsMax, requestsMax, budgets), scripts },
     log,
     gate
   )
@@ -182,9 +182,10 @@ function buildHttpOptions(
  * Builds the options of the Redis front end. Redis clients keep their connections, so an eighth of the node's
  * connection limit is reserved for HTTP.
  */
-function buildRedisOptions(
+export function buildRedisOptions(
   { redisTimeoutMs, redisDatabase, clusterName, clientAddress, hasAccessLog }: StartSettings,
   connectionsMax: number,
+  requestsMax: number,
   budgets: MemoryBudgets | undefined
 ): RedisOptions {
   const options = {
@@ -194,12 +195,12 @@ function buildRedisOptions(
     clientAddress,
     hasAccessLog,
     connectionsMax: Math.floor((connectionsMax * 7) / 8),
+    commandsMax: requestsMax >> 1,
     timeoutMs: redisTimeoutMs
   }
   if (budgets === undefined) return options
   return {
     ...options,
-    commandsMax: budgets.requestsMax >> 1,
     commandsBytesMax: budgets.bodiesBytesMax,
     repliesBytesMax: budgets.responsesBytesMax,
     messagesBytesMax: budgets.messagesBytesMax
