@@ -12,7 +12,7 @@ const SLICE_MS = { min: 0.25, max: 10 }
  * takes several iterations, and a master that is often late by a heartbeat interval (100 ms) transfers leadership of
  * its partitions.
  */
-const PASS_MS = 20
+export const PASS_MS = 20
 /**
  * The time slice is the time that client requests may use in one event loop iteration. These are the smallest and
  * largest factor by which it is resized from one iteration to the next.

@@ -23,7 +23,7 @@ const INQUIRE_EVERY_MS = 200
  */
 const SILENT_AFTER_MS = 500
 /** A request that was forwarded to another node may be resent if it has had no response for this many ms. */
-const RESEND_AFTER_MS = 1000
+export const RESEND_AFTER_MS = 1000
 /**
  * If a forwarded request's response is overdue but the request is not resent yet, it is checked again after this many
  * ms.
@@ -51,7 +51,7 @@ const RESEND_BYTES_PER_MS = 64
  * more throughput if masters are slow to commit. With a lower limit, a write that times out is more likely to be still
  * unsent, and thus known to have had no effect.
  */
-const BYTES_MAX = 2 * 1024 * 1024
+export const BYTES_MAX = 2 * 1024 * 1024
 /**
  * The map of requests is replaced by a copy after this many requests, or later if it is large. Once V8 has moved a Map
  * to the old generation, each hash table that the Map discards keeps its entries alive until the next full garbage

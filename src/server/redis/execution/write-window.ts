@@ -24,7 +24,7 @@ const BYTES_PER_COST = 16 * 1024
  * The target latency of a write is `TIMEOUT_SHARE` of the timeout, but at most this many ms. It must stay below one
  * second, after which the node's gateway would resend the write and so add to the load.
  */
-const TARGET_MS_MAX = 500
+export const TARGET_MS_MAX = 500
 const TIMEOUT_SHARE = 1 / 10
 
 /** A write that is in flight. */

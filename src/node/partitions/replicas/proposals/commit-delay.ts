@@ -14,7 +14,7 @@ const BATCHING = { clientCountMin: 3, batchSizeMax: Infinity, returnMsMax: Infin
  * gives fewer and larger log entries on slow disks. With a lower value, writes reach the slaves
  * earlier when the master's disk hangs.
  */
-const FLUSH_WAIT_MS_MAX = 100
+export const FLUSH_WAIT_MS_MAX = 100
 
 /**
  * Decides when the client writes queued on this node are appended to their partitions' Raft logs.

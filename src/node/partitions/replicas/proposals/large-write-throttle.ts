@@ -2,7 +2,7 @@ import { TokenBucket } from '../../../../base/index.ts'
 import type { MemoryGauge } from '../../../../ports/index.ts'
 
 /** Values of up to this many bytes are never rejected for lack of memory. */
-const SMALL_BYTES = 16 * 1024
+export const SMALL_BYTES = 16 * 1024
 /**
  * While memory is short, writes of values larger than `SMALL_BYTES` are admitted at this rate. Rejecting them all could
  * keep memory short, because a Raft log is only compacted after a write to its partition. Besides, a node may be short

@@ -13,6 +13,7 @@ import {
   decodeSavedKeys,
   definitionOf,
   hasSlot,
+  VALUE_SIZE_BYTES_MAX,
   writeValueBytes
 } from '../../../../../protocols/kv/index.ts'
 import type { CommandResult, KvFailureCode, Transaction } from '../../../../../protocols/kv/index.ts'
@@ -34,7 +35,7 @@ import type { LockWaitQueue } from './lock-wait-queue.ts'
  * The reason: even a short transaction can name 256 values of 8 MiB. Each replica reads them all synchronously when it
  * applies the entry, and the values that are returned stay in memory as results.
  */
-const UNAPPLIED_READ_BYTES_MAX = 16 * 1024 * 1024
+const UNAPPLIED_READ_BYTES_MAX = 2 * VALUE_SIZE_BYTES_MAX
 /**
  * A transaction that returns or rewrites more stored bytes than this also waits while the node's partitions
  * have reached that limit together. Otherwise the memory would grow with the number of partitions.

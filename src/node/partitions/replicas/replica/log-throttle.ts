@@ -1,22 +1,22 @@
 import type { LogIndex, MemberId } from '../../../../base/index.ts'
 
 /**
+ * Client writes are throttled while the Raft log is too large. After they have waited for this many ms, one log entry
+ * is let through. With a higher value, slaves catch up even if clients want to write more; with a lower one, clients
+ * wait less.
+ */
+export const WAIT_MS_MAX = 1000
+/**
  * Writes stop waiting for a slave that has made no progress in any partition for this many ms, since it may never catch
  * up.
  */
-const STALL_MS = 2000
+const STALL_MS = 2 * WAIT_MS_MAX
 /**
  * A partition's client writes are throttled while a lagging slave catches up. Partitions share the network link to that
  * slave, so throttling continues even without progress in this partition, as long as the slave makes progress in
  * others. It ends once this partition has made no progress for this many ms.
  */
 const TURN_MS_MAX = 30_000
-/**
- * Client writes are throttled while the Raft log is too large. After they have waited for this many ms, one log entry
- * is let through. With a higher value, slaves catch up even if clients want to write more; with a lower one, clients
- * wait less.
- */
-const WAIT_MS_MAX = 1000
 /**
  * Writes are held back once the log exceeds a threshold, given as a share of the log's maximum size. While a snapshot
  * is sent to a slave, the threshold rises with the bytes sent, from `SHARE_BEFORE` to `SHARE_AFTER`. If no snapshot is

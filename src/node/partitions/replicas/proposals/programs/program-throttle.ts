@@ -7,7 +7,7 @@ const TURN_WORK_MAX = 30_000
  * If Redis commands do more work than this in one event loop turn (in units of about 1 µs), their execution is then
  * paused for as long as that work took.
  */
-const LONG_WORK = 60_000
+const LONG_WORK = 2 * TURN_WORK_MAX
 /**
  * After a log entry or reply larger than `bytes`, event loop lag is ignored for `excusedMs`. Lag normally triggers a
  * leadership transfer, but such a result would stall any other master too.
