@@ -1,6 +1,5 @@
 import { countText } from '../base/index.ts'
-import type { SurveyedMember } from '../ports/index.ts'
-import type { Finding, Health } from './overview.ts'
+import type { Finding, Health, SurveyedMember } from '../ports/index.ts'
 import { formatRoughDuration } from './words.ts'
 
 /** Two points may fail, and the next may take a minute. `docs/monitoring/alerts.yml` has the same limit. */

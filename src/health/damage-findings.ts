@@ -1,6 +1,5 @@
-import type { ClusterState, PartitionState } from '../ports/index.ts'
+import type { ClusterState, Finding, PartitionState } from '../ports/index.ts'
 import type { Facts, SurveyedFacts } from './facts.ts'
-import type { Finding } from './overview.ts'
 import { pluralize, formatList, partitionsText, formatRoughDuration, toSentence } from './words.ts'
 
 /** A scrub is overdue at twice its period plus this many ms. docs/monitoring/alerts.yml has the same rule. */

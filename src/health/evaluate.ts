@@ -1,6 +1,6 @@
 import { countText } from '../base/index.ts'
 import { relayedOf } from '../ports/index.ts'
-import type { ClusterState } from '../ports/index.ts'
+import type { ClusterState, Finding, Health, Overview, OverviewMember, OverviewPartition } from '../ports/index.ts'
 import { backupFindings } from './backup-findings.ts'
 import { damageFindings } from './damage-findings.ts'
 import { withoutFreshDoubts } from './election-tracker.ts'
@@ -13,7 +13,6 @@ import {
   presenceFindings
 } from './member-findings.ts'
 import { ReplicaMoveSummary } from './replica-move-summary.ts'
-import type { Finding, Health, Overview, OverviewMember, OverviewPartition } from './overview.ts'
 import { availabilityFindings, lockFindings, safetyFindings } from './partition-findings.ts'
 import { relayFindings, spareRelays, withoutSeparatedMasters } from './separations.ts'
 import { QuorumCalculator, healthOf } from './quorum-calculator.ts'

@@ -1,8 +1,7 @@
 import { countText } from '../base/index.ts'
-import type { ClusterState, GroupState, MemberState } from '../ports/index.ts'
+import type { ClusterState, Finding, GroupState, MemberState } from '../ports/index.ts'
 import { REPEATED_LIMIT_ERRORS } from './facts.ts'
 import type { Facts } from './facts.ts'
-import type { Finding } from './overview.ts'
 import { type QuorumCalculator, healthOf, isWorking } from './quorum-calculator.ts'
 import { pluralize, formatList, formatRoughDuration, toSentence } from './words.ts'
 

@@ -1,7 +1,6 @@
-import type { ClusterState, PartitionState } from '../ports/index.ts'
+import type { ClusterState, Finding, PartitionState } from '../ports/index.ts'
 import type { Facts } from './facts.ts'
 import type { ReplicaMoveSummary } from './replica-move-summary.ts'
-import type { Finding } from './overview.ts'
 import { outOfReach } from './separations.ts'
 import { type QuorumCalculator, isWorking } from './quorum-calculator.ts'
 import { pluralize, formatList, partitionsText, toSentence } from './words.ts'

@@ -1,7 +1,6 @@
 import { countText } from '../base/index.ts'
-import type { ClusterState } from '../ports/index.ts'
+import type { ClusterState, Finding, OverviewMember } from '../ports/index.ts'
 import type { Facts } from './facts.ts'
-import type { Finding, OverviewMember } from './overview.ts'
 import { pluralize, formatList } from './words.ts'
 
 type Progress = NonNullable<OverviewMember['replicaTransfer']>

@@ -2,9 +2,8 @@
  * Health findings about running members that cannot connect to each other, or only through a relay. A member reports a
  * peer as unreachable after ten seconds of failed attempts.
  */
-import type { ClusterState, PartitionState } from '../ports/index.ts'
+import type { ClusterState, Finding, PartitionState } from '../ports/index.ts'
 import type { Facts } from './facts.ts'
-import type { Finding } from './overview.ts'
 import { QuorumCalculator } from './quorum-calculator.ts'
 import { pluralize, formatList } from './words.ts'
 

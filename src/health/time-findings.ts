@@ -1,5 +1,5 @@
 import type { Facts } from './facts.ts'
-import type { Finding } from './overview.ts'
+import type { Finding } from '../ports/index.ts'
 import { formatList, formatRoughDuration } from './words.ts'
 
 /** A smaller lead may come from the members' estimates of the time, which differ a little. */

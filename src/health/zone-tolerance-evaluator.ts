@@ -1,7 +1,6 @@
 import { zonesOfRelays } from '../ports/index.ts'
-import type { ClusterState, GroupState, MemberState, ZoneReport } from '../ports/index.ts'
+import type { ClusterState, Finding, GroupState, MemberState, ZoneReport } from '../ports/index.ts'
 import type { Facts } from './facts.ts'
-import type { Finding } from './overview.ts'
 import { isWorking, type QuorumCalculator } from './quorum-calculator.ts'
 import { pluralize, formatList, partitionsText } from './words.ts'
 

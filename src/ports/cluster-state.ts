@@ -1,16 +1,7 @@
-import type { PlanState } from '../../protocols/cluster/messages.ts'
+import type { BriefMember, Overview, RelayedPeer } from './reports/index.ts'
 
-/** A member of the cluster map. The first fields are those of `MemberReport`. */
-export interface MemberState {
-  readonly name: string
-  readonly health: 'alive' | 'suspect' | 'dead' | 'left' | 'unknown'
-  readonly http: string
-  readonly self: boolean
-  readonly leaving: boolean
-  readonly revoked: boolean
-  readonly machine?: string
-  readonly zone?: string
-  readonly group?: number
+/** A member of the cluster map. */
+export interface MemberState extends Omit<BriefMember, 'relayed'> {
   /**
    * The zone in which this member wants the partitions' masters to be (its `--prefer-zone`). The cluster may use
    * another zone.
@@ -58,13 +49,6 @@ export const zonesOfRelays = <Member>(
     const [zone, ...others] = new Set(possibleRelays.map(zoneOf))
     return zone === undefined || others.length > 0 || members.some((member) => zoneOf(member) === zone) ? [] : zone
   })
-
-/**
- * A peer (`to`) that a member reaches only through a relay (`through`). This is a `RelayedLink` as seen from one end.
- */
-export interface RelayedPeer extends Pick<RelayedLink, 'through'> {
-  readonly to: string
-}
 
 /** The relayed links of the member `name`, sorted by the name of the other end. */
 export const relayedOf = (links: readonly RelayedLink[], name: string): RelayedPeer[] =>
@@ -155,8 +139,5 @@ export interface ClusterState {
   readonly isPlacedByFile: boolean
   /** The zone in which the cluster keeps its masters, if there is one. */
   readonly preferredZone?: string | undefined
-  /** `automatic` is set if the coordinator began the plan by itself. */
-  readonly plan:
-    | { readonly state: PlanState; readonly from: number; readonly to: number; readonly automatic?: true }
-    | undefined
+  readonly plan: Overview['plan']
 }

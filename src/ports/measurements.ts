@@ -1,7 +1,7 @@
 import type { Histogram } from '../base/index.ts'
 import type { BackupAge } from '../../protocols/cluster/messages.ts'
-import type { Rates, RequestKind } from './activity.ts'
-import type { MemberState } from './cluster-state.ts'
+import type { RequestKind } from './activity.ts'
+import type { MemberReport, Rates, ReplicaRole } from './reports/index.ts'
 
 /** How much of a bounded resource is in use. */
 export interface QueueUse {
@@ -10,8 +10,6 @@ export interface QueueUse {
   readonly used: number
   readonly limit: number
 }
-
-export type ReplicaRole = 'master' | 'slave' | 'candidate' | 'installing' | 'failed'
 
 /** This node's replica of a partition. */
 export interface ReplicaMeasurement {
@@ -133,7 +131,7 @@ export interface PubSubMeasurement {
 
 export interface GossipMeasurement {
   /** How many members of the cluster map, including this node, are in each state of health. */
-  readonly members: Readonly<Record<MemberState['health'], number>>
+  readonly members: Readonly<Record<MemberReport['health'], number>>
   /**
    * The number of members that this node has failed to connect to for ten seconds, although they respond to other
    * members.

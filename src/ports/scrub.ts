@@ -1,4 +1,5 @@
 import type { ScrubFinding, ScrubProgress } from '../../protocols/cluster/messages.ts'
+import type { IntegrityReport } from './reports/index.ts'
 import type { Failed } from './store-api.ts'
 
 /** The integrity of the replicas on one node, as far as its scrubber knows (`src/node/integrity/scrub/DESIGN.md`). */
@@ -27,38 +28,7 @@ export interface ScrubHealth {
    */
   readonly ownDamage?: string
   /** The scrubber's totals since the process started. */
-  readonly counts: ScrubCounts
-}
-
-export interface ScrubCounts {
-  /** Bytes of keys and values that the scrubber has read. */
-  readonly readBytes: number
-  /** How often a scrub has found that a bucket of this node differs from other replicas. */
-  readonly differences: number
-  /** How often a replica of this node was replaced by a snapshot because its data differed from the majority's. */
-  readonly resyncs: number
-  /** The number of damaged metadata records, such as votes and logs, that were rewritten or dropped. */
-  readonly rewritten: number
-}
-
-/** The scrubs and repairs of one node, as `/status` shows them. Counts of events are since the process started. */
-export interface IntegrityReport extends ScrubCounts, Pick<ScrubHealth, 'intervalMs' | 'ageMs'> {
-  /** The number of buckets that are due to be scrubbed. */
-  readonly dueBuckets: number
-  /**
-   * `found`: the damaged records that were found. `repaired`: those that were replaced by a good copy. `fetchedBytes`:
-   * the bytes fetched for these repairs.
-   */
-  readonly found: number
-  readonly repaired: number
-  readonly fetchedBytes: number
-  /** The number of buckets with damage that is not repaired yet. */
-  readonly damagedBuckets: number
-  /** Keys here of which no member has a good copy, and that have not been set or deleted since. */
-  readonly lostValues: number
-  /** Whether a metadata record (one outside the buckets, such as a vote) is damaged and could not be rewritten. */
-  readonly hasOwnDamage: boolean
-  readonly differingBuckets: number
+  readonly counts: Pick<IntegrityReport, 'readBytes' | 'differences' | 'resyncs' | 'rewritten'>
 }
 
 /** Something that a run of `gokeydb scrub` has found on one member. */

@@ -119,7 +119,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   'core/membership': { ...core, files: ['protocols/limits.ts'] },
   'core/redis': { ...core, packages: [...core.packages, 'croner'] },
   'core/transactions': { ...core, modules: [...core.modules, 'core/placement', 'core/kv', 'core/redis'] },
-  ports: core,
+  ports: { ...core, packages: [...core.packages, 'valibot'] },
   node: { modules: ['base', 'protocols', 'ports', ...CORES], packages: PURE_MODULES, pure: true },
   'disk/log': { modules: ['base', 'ports', 'core/disk-format'], packages: PURE_MODULES, pure: true },
   runtime: adapter,
@@ -171,6 +171,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
       'core/placement',
       'core/redis'
     ],
+    files: ['src/ports/reports/index.ts'],
     packages: ['node:', '@remix-run/multipart-parser', 'valibot', '@valibot/to-json-schema']
   },
   'server/redis': {

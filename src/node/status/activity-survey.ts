@@ -1,6 +1,6 @@
 import type { MemberId } from '../../base/index.ts'
 import type { ClusterMap, NodeActivity } from '../../../protocols/cluster/index.ts'
-import type { ActivityCallback, ActivityReport } from '../../ports/index.ts'
+import type { ActivityReport } from '../../ports/index.ts'
 import { BroadcastRpc } from '../cluster/index.ts'
 import type { StatusContext } from './context.ts'
 import { activityReport } from './activity-report.ts'
@@ -19,6 +19,8 @@ export const REPLY_AGE_MS_MAX = 2500
 const FORGET_AFTER_MS = 30_000
 /** The most callers that may wait for the members' replies. Further ones are served at once, with what is known. */
 const CLIENTS_MAX = 256
+
+type ActivityCallback = (report: ActivityReport | undefined) => void
 
 /**
  * Collects the request statistics (activity) of all members while clients request them, and serves the same queries

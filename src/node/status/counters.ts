@@ -1,4 +1,4 @@
-import type { Counters, NodeCounts } from '../../ports/index.ts'
+import type { NodeCounts, StatusReport } from '../../ports/index.ts'
 import { masterless } from './reports.ts'
 import type { NodeView } from './reports.ts'
 
@@ -6,7 +6,9 @@ import type { NodeView } from './reports.ts'
  * Collects the node's counters and gauges. To add one, add a field to `Counters` (`src/ports/counters.ts`) and fill it
  * in here. Keep the count itself in the component where the event happens, as `RequestAdmission.counts` does.
  */
-export function collectCounters(view: NodeView): Counters {
+export function collectCounters(
+  view: NodeView
+): Pick<StatusReport, 'requests' | 'remembered' | 'storage' | 'integrity' | 'partitions'> {
   const { cluster, commit, replicas } = view
   return {
     requests: view.gateway.admission.counts,

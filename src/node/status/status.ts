@@ -13,6 +13,7 @@ import type { NodeView } from './reports.ts'
 export function statusReport(view: NodeView): StatusReport {
   const { options, cluster } = view
   const readiness = readinessReport(view)
+  const failedChecks = readiness.checks.filter(({ ok }) => !ok)
   const tolerance = toleranceView(view)
   const { zones, machines } = domainTolerance(tolerance, () => view.rebalancer.reportedZones(view.nowMs))
   const replicaTransfer = view.transferProgress.report(view.nowMs)
@@ -35,7 +36,7 @@ export function statusReport(view: NodeView): StatusReport {
     admitted: checkAdmission(view).ok,
     needsInvites: isClosed(cluster.map),
     ready: readiness.ready,
-    reasons: readiness.checks.filter((check) => !check.ok).map((check) => `${check.name}: ${check.detail}`),
+    reasons: failedChecks.map(({ name, detail }) => `${name}: ${detail}`),
     limits: {
       keyBytesMax: KEY_BYTES_MAX,
       valueBytesMax: VALUE_BYTES_MAX,

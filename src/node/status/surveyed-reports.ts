@@ -7,7 +7,7 @@ import type {
   NodeCondition,
   ReportedMaster
 } from '../../../protocols/cluster/index.ts'
-import type { MasterState, SurveyedMember, SurveyedPartition } from '../../ports/index.ts'
+import type { SurveyedMember, SurveyedPartition } from '../../ports/index.ts'
 import { betterClaim } from './survey.ts'
 import type { SurveyResults, MasterClaim, SurveyResponse } from './survey.ts'
 import { readBackupAge } from './backup-age.ts'
@@ -183,7 +183,7 @@ function masterStateOf(
   claim: MasterClaim | undefined,
   { replicas }: MapPartition,
   { conditions }: SurveyResults
-): MasterState {
+): SurveyedPartition['masterState'] {
   if (claim !== undefined) return claim.confirmed === undefined ? 'unconfirmed' : 'confirmed'
   return replicas.every((member) => conditions.has(member)) ? 'none' : 'unknown'
 }

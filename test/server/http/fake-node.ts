@@ -1,6 +1,5 @@
 import { type KvErrorDetail, type PartitionSetting, toPartitionId, toRevision } from '../../../src/base/index.ts'
 import type {
-  ActivityCallback,
   ActivityReport,
   ResponseCallback,
   ChangeCallback,
@@ -404,7 +403,7 @@ export class FakeNode implements NodeApi {
     callback({ ownName: 'node1', members: [] })
   }
 
-  activity(callback: ActivityCallback): void {
+  activity(callback: (report: ActivityReport) => void): void {
     const rates = {
       readsPerSecond: 2,
       writesPerSecond: 0,

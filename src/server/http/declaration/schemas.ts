@@ -5,31 +5,20 @@
 import * as v from 'valibot'
 import { DATABASE_MAX } from '../../../../protocols/kv/index.ts'
 import { TIMEOUT_MS_MAX } from '../../../ports/index.ts'
+import { described, named } from '../../../ports/reports/index.ts'
 import { statusByCode } from '../response/error-status.ts'
 import { EXPECTED_TIMEOUT, expectedSeconds, mustBe, secondsToMs, timeoutToMs } from '../request/fields.ts'
 
 export { nullable, optional } from 'valibot'
+export { described, named }
 
 export type Schema = v.GenericSchema
 /** Schemas by the name of their field. */
 export type Fields = Readonly<Record<string, Schema>>
 
-/**
- * Attaches a description and an example for the OpenAPI document to a schema.
- * @param example omit it if a valid value can only come from an earlier response
- */
-export function described<Given extends Schema>(schema: Given, description?: string, example?: unknown): Given {
-  if (description === undefined && example === undefined) return schema
-  const examples = example === undefined ? undefined : [example]
-  return v.pipe(schema as Schema, v.metadata({ description, examples })) as Schema as Given
-}
-
 /** Sets the error messages of a schema to "must be `expected`, found …" and "is absent; it must be `expected`". */
 export const expecting = <Given extends Schema>(schema: Given, expected: string): Given =>
   v.message(schema, ({ input }) => mustBe(expected, input))
-
-/** Makes a schema a component of the OpenAPI document, for which generated clients have a type of this name. */
-export const named = (name: string, schema: Schema): Schema => v.pipe(schema, v.title(name))
 
 const describable =
   <Given extends Schema>(schema: Given) =>

@@ -1,10 +1,10 @@
 import * as v from 'valibot'
 import { memoize } from '../../../base/index.ts'
 import type { MapResponse } from '../../../ports/index.ts'
+import { clusterMapSchema } from '../../../ports/reports/index.ts'
 import { route, s, timeout } from '../declaration/index.ts'
 import type { Exchange } from '../exchange.ts'
 import { readJsonHeaders, withoutCluster } from '../response/reply.ts'
-import { planState } from './plans.ts'
 import { jsonBytes } from '../response/to-json.ts'
 
 /**
@@ -12,43 +12,6 @@ import { jsonBytes } from '../response/to-json.ts'
  * in ms. Such a client might still be reading, or might be gone.
  */
 const HALF_CLOSED_MS_MAX = 1000
-
-const clusterMapSchema = s.namedObject('ClusterMap', {
-  epoch: s.integer(),
-  clusterId: s.string(),
-  clusterName: s.string(),
-  systemVoters: s.array(s.string()),
-  replicas: s.nullable(s.integer()),
-  members: s.array(
-    s.object({
-      name: s.string(),
-      memberId: s.integer(),
-      peer: s.nullable(s.string()),
-      leaving: s.boolean(),
-      machine: s.optional(s.string()),
-      zone: s.optional(s.string()),
-      preferredZone: s.optional(s.string())
-    })
-  ),
-  partitions: s.array(
-    s.object({
-      partition: s.integer(),
-      id: s.integer(),
-      buckets: s.object({ first: s.integer(), last: s.integer() }),
-      replicas: s.array(s.string()),
-      merging: s.boolean(),
-      recovery: s.nullable(s.object({ member: s.string(), term: s.integer(), empty: s.boolean() }))
-    })
-  ),
-  plan: s.nullable(
-    s.object({
-      epoch: s.integer(),
-      state: planState,
-      partitions: s.object({ from: s.integer(), to: s.integer() }),
-      reason: s.string()
-    })
-  )
-})
 
 const mapChangesSchema = s.namedObject(
   'MapChanges',

@@ -1,68 +1,11 @@
 import * as v from 'valibot'
 import { memoize } from '../../../base/index.ts'
 import type { NodeApi, PartitionReport } from '../../../ports/index.ts'
+import { memberSchema } from '../../../ports/reports/index.ts'
 import { type Route, respondToChange, changeResponses, changeRoute, s, timeout } from '../declaration/index.ts'
 import { hasQueryFlag } from '../request/form.ts'
 import { jsonBytes } from '../response/to-json.ts'
-import { replicaTransfer, freeSpace, scrubFields } from './status.ts'
 import { timeMsOf } from './tokens.ts'
-
-export const relayedSchema = s.array(
-  s.object({ to: s.string(), through: s.nullable(s.string()) }),
-  'The members to which it has no direct way, each with the member that relays.'
-)
-
-/** The schema of a member in responses. `src/ports/node-api.ts` explains each field. */
-const memberSchema = s.namedObject(
-  'Member',
-  {
-    name: s.string(),
-    peer: s.string(),
-    memberId: s.nullable(s.integer()),
-    health: s.picklist('alive', 'suspect', 'dead', 'left', 'unknown'),
-    sinceMs: s.number(),
-    generation: s.integer(),
-    incarnation: s.integer(),
-    multiaddrs: s.array(s.string()),
-    http: s.string(),
-    redisCluster: s.optional(s.string('Its port for Redis Cluster clients, if it has one.')),
-    self: s.boolean(),
-    reached: s.nullable(s.boolean()),
-    isDown: s.optional(s.boolean('Only if its machine refused the last attempt to connect.')),
-    relayed: relayedSchema,
-    rttMs: s.nullable(s.number()),
-    localHealth: s.nullable(s.integer()),
-    leaving: s.boolean(),
-    machine: s.optional(s.string('Detected, or its `--machine`.')),
-    zone: s.optional(s.string('Absent if it has none.')),
-    group: s.optional(s.integer('Its replica group, from 1. Absent without replicas, or if there is only one group.')),
-    revoked: s.boolean(),
-    replicas: s.nullable(s.integer()),
-    hasNoReplicas: s.optional(s.boolean('Only for a member without replicas.')),
-    response: s.optional(s.picklist('given', 'silent', 'not_queried')),
-    version: s.optional(s.nullable(s.string())),
-    ready: s.optional(s.nullable(s.boolean())),
-    isNew: s.optional(s.boolean('It is not ready only because it is new, and replicas are still missing.')),
-    replicaTransfer,
-    faults: s.optional(
-      s.object(
-        { damaged: s.array(s.integer()), lost: s.array(s.integer()), differing: s.array(s.integer()) },
-        'The ids of the partitions whose replicas there are not intact. Absent if all are.'
-      )
-    ),
-    scrub: s.optional(s.object(scrubFields)),
-    limitErrors: s.optional(s.integer('The LIMIT errors of its Redis clients in the last ten minutes, if any.')),
-    stalledLocks: s.optional(
-      s.array(s.integer(), 'The ids of the partitions whose master it is, and which stay locked too long, if any.')
-    ),
-    timeAheadSeconds: s.optional(s.integer("How far the time of any of its replicas is ahead of the cluster's.")),
-    backup: s.optional(s.object({ ageMs: s.integer(), everyMs: s.integer() }, 'Its newest backup point.')),
-    freeSpace: s.optional(s.nullable(freeSpace)),
-    freeBytes: s.optional(s.nullable(s.number())),
-    cannotReach: s.optional(s.nullable(s.array(s.string())))
-  },
-  'The fields from `response` on come only with `verbose`.'
-)
 
 const routesSchema = s.array(
   s.object({ lastBucket: s.integer(), members: s.array(s.string(), 'The master first, or else the preferred one.') }),

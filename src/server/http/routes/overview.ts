@@ -1,18 +1,15 @@
-import type { KvErrorDetail } from '../../../base/index.ts'
 import { ELECTION_MS_MAX, withBackupAge } from '../../../health/index.ts'
 import { memoize } from '../../../base/index.ts'
-import { jsonResponse, route, s } from '../declaration/index.ts'
+import { STARTING } from '../../../ports/index.ts'
+import { healthSchema, overviewSchema } from '../../../ports/reports/index.ts'
+import { jsonResponse, route } from '../declaration/index.ts'
 import { admitEventStream, openEventStream } from '../response/event-stream.ts'
 import type { Exchange } from '../exchange.ts'
 import type { OverviewSnapshot } from './overview-feed.ts'
 import { responsesOverloaded } from '../response/reply.ts'
-import { relayedSchema } from './members.ts'
-import { planState } from './plans.ts'
-import { machines, scrubFields, zones } from './status.ts'
 import { type ResponseStream, SharedChunk } from '../response/response-stream.ts'
 import { toJson } from '../response/to-json.ts'
 
-const STARTING: KvErrorDetail = { code: 'not_ready', reason: 'it is still starting' }
 /**
  * A non-streaming overview request waits at most this many ms for elections in progress to end. The wait needs a limit,
  * because while the coordinator changes the cluster, elections may follow each other for longer.
@@ -24,70 +21,6 @@ const SETTLE_MS_MAX = ELECTION_MS_MAX + 500
  */
 const FIRST_EVENT_MS_MAX = 100
 const KEEP_ALIVE_EVERY_MS = 1000
-
-const healthSchema = s.namedObject('Health', {
-  status: s.picklist('ok', 'warning', 'critical'),
-  summary: s.string('One line for people.'),
-  findings: s.array(
-    s.object({
-      code: s.string('Stable; docs/how-to/health-checks.md lists them.'),
-      severity: s.picklist('warning', 'critical'),
-      what: s.string('What is wrong.'),
-      next: s.string('What happens next, or what to do.')
-    }),
-    'The worst first.'
-  )
-})
-
-/** The schema of the cluster overview in responses. `src/health/overview.ts` explains each field. */
-const overviewSchema = s.namedObject('Overview', {
-  node: s.string('The node that responds.'),
-  version: s.string(),
-  clusterName: s.string(),
-  epoch: s.integer(),
-  failureTolerance: s.nullable(s.integer('How many more nodes can fail.')),
-  zones,
-  machines,
-  preferredZone: s.optional(s.string('Where the masters are kept.')),
-  autoPartitions: s.boolean('Whether the cluster chooses the number of partitions.'),
-  placementAdvice: s.optional(s.string('When new members will get data, or why they get none.')),
-  health: healthSchema,
-  members: s.array(
-    s.object({
-      name: s.string(),
-      health: s.picklist('alive', 'suspect', 'dead', 'left', 'unknown'),
-      http: s.string(),
-      self: s.boolean(),
-      leaving: s.boolean(),
-      revoked: s.boolean(),
-      relayed: relayedSchema,
-      machine: s.optional(s.string()),
-      zone: s.optional(s.string()),
-      group: s.optional(s.integer()),
-      replicaTransfer: s.optional(
-        s.object({ done: s.integer(), total: s.integer() }, 'In partitions, while it gets replicas.')
-      ),
-      scrub: s.optional(s.object(scrubFields, 'If it has responded. The age is in whole minutes.')),
-      replicas: s.integer(),
-      masters: s.integer()
-    })
-  ),
-  withoutReplicas: s.optional(s.array(s.string(), 'The names of the members without replicas, if there are any.')),
-  partitions: s.array(
-    s.object({
-      partition: s.integer(),
-      id: s.integer(),
-      buckets: s.object({ first: s.integer(), last: s.integer() }),
-      master: s.nullable(s.string()),
-      slaves: s.array(s.string()),
-      arriving: s.array(s.string(), 'Members that are to get a replica, and do not have all of it yet.'),
-      term: s.nullable(s.integer())
-    })
-  ),
-  plan: s.nullable(
-    s.object({ state: planState, from: s.integer(), to: s.integer(), automatic: s.optional(s.boolean()) })
-  )
-})
 
 export const overviewRoutes = [
   // The status is 200 whatever the cluster's health, because a load balancer should not drop a node for another node's

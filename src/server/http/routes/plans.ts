@@ -1,43 +1,11 @@
 import * as v from 'valibot'
+import { planSchema } from '../../../ports/reports/index.ts'
 import { BUCKET_COUNT, validatePartitionCount } from '../../../base/index.ts'
 import { respondToChange, changeResponses, changeRoute, route, s, timeout } from '../declaration/index.ts'
 import type { Exchange, ReportBody } from '../exchange.ts'
 import { quote } from '../request/request-error.ts'
 import { reportsOverloaded } from '../response/reply.ts'
 import { jsonBytes } from '../response/to-json.ts'
-
-export const planState = s.picklist('none', 'proposed', 'running', 'cancelling', 'done', 'cancelled')
-const stepKind = s.picklist('split', 'move', 'merge')
-const progress = s.object({ done: s.integer(), total: s.integer() })
-
-/** The schema of a scaling plan in responses. `src/ports/node-api.ts` explains each field. */
-const planSchema = s.namedObject('Plan', {
-  state: planState,
-  partitions: s.object({ from: s.integer(), to: s.integer(), now: s.integer() }),
-  auto: s.boolean('Whether the cluster splits by itself as members join.'),
-  warning: s.string('In a preview: what clients would lose.'),
-  stages: s.array(
-    s.object({
-      kind: stepKind,
-      state: s.picklist('waiting', 'running', 'done'),
-      deadlineMs: s.nullable(s.number()),
-      retries: s.integer()
-    })
-  ),
-  steps: progress,
-  bytes: progress,
-  waitingFor: s.string(),
-  reason: s.string('Why the plan was cancelled.'),
-  left: s.array(
-    s.object({
-      kind: stepKind,
-      partition: s.integer(),
-      from: s.array(s.string()),
-      to: s.array(s.string()),
-      bytes: s.integer()
-    })
-  )
-})
 
 const describeWrongCount = ({ input }: { readonly input: unknown }): string =>
   input === undefined

@@ -1,16 +1,12 @@
 import type { KvErrorDetail } from '../../../base/index.ts'
 import type { ReadinessReport } from '../../../ports/index.ts'
+import { readinessChecksSchema } from '../../../ports/reports/index.ts'
 import { ANONYMOUS } from '../../access/index.ts'
 import { type Route, jsonResponse, route, s } from '../declaration/index.ts'
 import { errorObject } from '../response/error-status.ts'
 import type { Exchange } from '../exchange.ts'
 import { hasQueryFlag } from '../request/form.ts'
 import { toJson } from '../response/to-json.ts'
-
-const readinessChecksSchema = s.named(
-  'ReadinessChecks',
-  s.array(s.object({ name: s.string(), ok: s.boolean(), detail: s.string() }))
-)
 
 export const readinessRoutes: Route[] = [
   route({

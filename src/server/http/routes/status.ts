@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import * as v from 'valibot'
+import { STARTING } from '../../../ports/index.ts'
+import { statusFields } from '../../../ports/reports/index.ts'
 import { METRICS_CONTENT_TYPE, metricsText } from '../../metrics/index.ts'
 import { route, s } from '../declaration/index.ts'
 import type { Exchange, ReportBody } from '../exchange.ts'
@@ -15,105 +16,8 @@ const RECHECK_EVERY_MS = 100
 
 const metricsHeaders = uncachedHeaders(METRICS_CONTENT_TYPE)
 
-/** How much free space a node's disk has. */
-export const freeSpace = s.picklist('ample', 'short', 'none')
-
-const zone = s.object({ name: s.string(), mayFail: s.nullable(s.boolean('Whether all its nodes may fail now.')) })
-export const zones = s.optional(s.array(zone, 'Absent if no member has a zone.'))
-export const machines = s.optional(s.array(zone, 'Absent below cluster version 2.'))
-
-export const replicaTransfer = s.optional(
-  s.object(
-    {
-      done: s.integer('Partitions of which it has a complete replica that is to stay.'),
-      total: s.integer('Partitions of which it will probably have one.'),
-      idleMs: s.integer('For how long there has been no progress.')
-    },
-    'Absent unless the node is new, is leaving, or lacks replicas that belong on it.'
-  )
-)
-
-export const scrubFields = {
-  intervalMs: s.integer('The period of the background scrub, or 0 if it is turned off.'),
-  ageMs: s.integer('For how long the bucket that has waited longest has not been read.'),
-  found: s.integer('Damaged records, since the node started.'),
-  repaired: s.integer(),
-  lostValues: s.integer('Keys of which no node has a good copy now.'),
-  hasOwnDamage: s.boolean('Whether a record outside the buckets is damaged, and could not be written again.'),
-  differingBuckets: s.integer('Buckets in which this replica differs from another one.')
-}
-
-/** The schema of the response to `GET /status`. `src/ports/node-api.ts` explains each field. */
 const statusSchema = s.namedObject('Status', {
-  name: s.string(),
-  peer: s.string('The libp2p peer id.'),
-  version: s.string(),
-  memberId: s.nullable(s.integer()),
-  clusterId: s.nullable(s.string()),
-  clusterName: s.string(),
-  epoch: s.integer("The version of this node's cluster map."),
-  coordinator: s.nullable(s.string()),
-  generation: s.integer('How often this node has started.'),
-  uptimeMs: s.number(),
-  multiaddrs: s.array(s.string()),
-  http: s.string(),
-  admitted: s.boolean(),
-  needsInvites: s.boolean('Whether only invited nodes are admitted.'),
-  ready: s.boolean(),
-  reasons: s.array(s.string(), 'Why the node is not ready.'),
-  limits: s.object({
-    keyBytesMax: s.integer(),
-    valueBytesMax: s.integer(),
-    timeoutMsMax: s.integer(),
-    requestsMax: s.integer(),
-    memoryBytes: s.nullable(s.integer())
-  }),
-  failureTolerance: s.nullable(s.described(v.pipe(v.number(), v.integer()), 'How many more nodes may fail.')),
-  replicaTransfer,
-  zones,
-  machines,
-  clusterVersion: s.object({
-    current: s.integer('Which commands the cluster accepts.'),
-    known: s.integer('The highest cluster version that this release knows.'),
-    heldBackBy: s.array(
-      s.object({ name: s.string(), reason: s.picklist('older', 'setting', 'absent', 'unconnected') })
-    ),
-    advice: s.nullable(s.string())
-  }),
-  partitioning: s.object({
-    auto: s.boolean('Whether the cluster splits by itself as members join.'),
-    pendingSplit: s.nullable(s.object({ partitions: s.integer(), inMs: s.nullable(s.integer()) })),
-    advice: s.nullable(s.string('When new members will get data, or why they get none.'))
-  }),
-  time: s.object({
-    estimateMs: s.number('Unix time in ms.'),
-    source: s.picklist('median', 'own', 'guess'),
-    clocks: s.integer(),
-    ownClockAheadMs: s.number(),
-    warning: s.nullable(s.string())
-  }),
-  requests: s.object({ waiting: s.integer(), succeeded: s.integer(), failed: s.integer() }),
-  remembered: s.object({ inFlight: s.record(s.integer()), perPeer: s.record(s.integer()), peers: s.integer() }),
-  storage: s.object({
-    healthy: s.boolean(),
-    durableBatch: s.integer(),
-    freeBytes: s.nullable(s.number()),
-    freeSpace,
-    unstoredBytes: s.integer(),
-    rangeReadBytes: s.integer(),
-    logBytes: s.integer()
-  }),
-  integrity: s.object({
-    ...scrubFields,
-    dueBuckets: s.integer('Buckets that wait to be read now.'),
-    damagedBuckets: s.integer('Buckets that wait for a repair.'),
-    readBytes: s.integer('Read by scrubs, since the node started.'),
-    fetchedBytes: s.integer('Fetched for repairs.'),
-    differences: s.integer('How often a bucket was found to differ.'),
-    resyncs: s.integer('How often a replica was replaced because it was outvoted.'),
-    rewritten: s.integer('Damaged records outside the buckets that were written again or dropped.')
-  }),
-  partitions: s.object({ count: s.integer(), replicas: s.integer(), masters: s.integer(), masterless: s.integer() }),
+  ...statusFields,
   tls: s.nullable(
     s.object(
       {
@@ -166,7 +70,7 @@ function status(exchange: Exchange): void {
   const { options, counts } = exchange.shared
   const compute = (rechecks: number): ReportBody | Promise<ReportBody> => {
     const report = exchange.api.status()
-    if (report === undefined) return { code: 'not_ready', reason: 'it is still starting' }
+    if (report === undefined) return STARTING
     if (report.failureTolerance !== undefined || rechecks === 0)
       return jsonBytes({ ...report, tls: options.tls?.report(), routes: counts.report() })
     return sleep(RECHECK_EVERY_MS).then(() => compute(rechecks - 1))
