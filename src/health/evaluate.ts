@@ -154,13 +154,13 @@ function membersOf(
 function* ownFindings({ status, state, certificate }: Facts): Iterable<Finding> {
   // A new node already serves requests while it waits for its replicas, but reports "not ready", so that load balancers
   // and rolling restarts wait. That is not a critical finding.
-  const isNew = state !== undefined && status.reasons.every((reason) => reason.startsWith('redundancy:'))
-  const isCopying = isNew && status.reasons.every((reason) => reason.startsWith('redundancy: this node is new'))
+  const isNew = state !== undefined && status.failedChecks.every(({ name }) => name === 'redundancy')
+  const isCopying = isNew && status.failedChecks.every(({ cause }) => cause === 'copying')
   if (state === undefined || !(status.ready || isCopying)) {
     yield {
       code: 'not_ready',
       severity: isNew ? 'warning' : 'critical',
-      what: `${status.name} is not ready: ${status.reasons.map((reason) => reason.replace(/^\w+: /, '')).join('; ') || 'it belongs to no cluster yet'}.`,
+      what: `${status.name} is not ready: ${status.failedChecks.map(({ detail }) => detail).join('; ') || 'it belongs to no cluster yet'}.`,
       next: 'Until that is resolved, its /readyz tells load balancers to use other nodes.'
     }
   }

@@ -63,7 +63,7 @@ export interface Facts {
     | 'version'
     | 'clusterName'
     | 'ready'
-    | 'reasons'
+    | 'failedChecks'
     | 'failureTolerance'
     | 'clusterVersion'
     | 'zones'

@@ -1,7 +1,5 @@
 import { buildAdvice, INVITE_ADVICE, OTHER_NAME_ADVICE } from '../../src/cli/output/advice.ts'
 import type { AdvisedMember, AdvisedStatus } from '../../src/cli/output/advice.ts'
-import { joiningText } from '../../src/node/status/readiness.ts'
-import { WRONG_SECRET } from '../../src/ports/index.ts'
 import { expect, suite } from '../harness.ts'
 
 const members = (...healths: Array<AdvisedMember['health'] | 'awaited'>): AdvisedMember[] =>
@@ -63,13 +61,11 @@ suite('advice below the table of members', ({ test }) => {
   })
 
   test("does not say that a node may be lost below a new node's warning that replicas are missing", () => {
-    for (const missingReplicas of [undefined, 2]) {
-      const reasons = [`redundancy: ${joiningText(missingReplicas)}`] // the node's own text, because the advice recognises it by its first words
-      expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 1, reasons }).slice(1), [
-        'wait until a is ready before you stop or replace another node'
-      ])
-      expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 0, reasons }).slice(1), [NOT_YET])
-    }
+    const failedChecks = [{ name: 'redundancy', ok: false, detail: 'why', cause: 'copying' } as const]
+    expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 1, failedChecks }), [
+      'wait until a is ready before you stop or replace another node'
+    ])
+    expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 0, failedChecks }), [NOT_YET])
   })
 
   test('names each missing member, and the command to use if that member is lost permanently', () => {
@@ -92,12 +88,14 @@ suite('advice below the table of members', ({ test }) => {
     )
   })
 
-  test("suggests neither starting members nor a recovery if they reject this node's secret", () => {
-    const reasons = [`masters: b, c cannot be reached: ${WRONG_SECRET}`]
-    expect.not.match(
-      advice(members('alive', 'unknown', 'unknown'), { reasons, partitions: { count: 4, masterless: 4 } }).join(),
-      /recover|start one/
-    )
+  test('suggests neither starting members nor a recovery if they reject this node', () => {
+    const advised = (cause?: 'wrong_secret' | 'no_invite'): string =>
+      advice(members('alive', 'unknown', 'unknown'), {
+        failedChecks: [{ name: 'masters', ok: false, detail: 'why', ...(cause && { cause }) }],
+        partitions: { count: 4, masterless: 4 }
+      }).join()
+    expect.match(advised(), /recover/)
+    expect.not.match(advised('wrong_secret') + advised('no_invite'), /recover|start one/)
   })
 
   test('does not suggest declaring a node lost if that node is needed for a quorum', () => {

@@ -154,12 +154,11 @@ suite('gokeydb members', ({ test }) => {
   })
 
   test('names the member to restart once, if the cluster follows an older file, whether the queried node is ready or not', async () => {
-    // A real node's message starts with the same words; test/node/coordinator/member-replacement.test.ts checks that.
-    const detail = 'the cluster follows an older file; restart a'
-    for (const reasons of [[], [`redundancy: ${detail}`]]) {
+    const check = { detail: 'restart a', cause: 'older_file' }
+    for (const status of [{}, { reasons: ['redundancy: restart a'], failedChecks: [check] }]) {
       await withResponse(
         200,
-        JSON.stringify({ members: [MEMBER], reasons, checks: [{ detail: 'running' }, { detail }] }),
+        JSON.stringify({ members: [MEMBER], ...status, checks: [{ detail: 'running' }, check] }),
         async (url) => {
           expect.equal((await fetchMembersText(new NodeClient(url, 'members', [], {}))).match(/restart a|running/g), [
             'restart a'

@@ -172,17 +172,31 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
   ['a new member receives no snapshot', surveyed(replicaTransfer('n6', true)), 'warning replica_transfer_stalled'],
   [
     "the cluster does not follow a new node's file",
-    factsOf(seven, { status: { ...status, ready: false, reasons: ["redundancy: this node's configuration file"] } }),
+    factsOf(seven, {
+      status: {
+        ...status,
+        ready: false,
+        failedChecks: [{ name: 'redundancy', ok: false, detail: 'why', cause: 'older_file' }]
+      }
+    }),
     'warning not_ready'
   ],
   [
     'this node has no cluster',
-    factsOf(undefined, { status: { ...status, ready: false, reasons: ['cluster: waiting'] } }),
+    factsOf(undefined, {
+      status: { ...status, ready: false, failedChecks: [{ name: 'cluster', ok: false, detail: 'waiting' }] }
+    }),
     'critical not_ready'
   ],
   [
     'this node is new',
-    factsOf(seven, { status: { ...status, ready: false, reasons: ['redundancy: this node is new'] } }),
+    factsOf(seven, {
+      status: {
+        ...status,
+        ready: false,
+        failedChecks: [{ name: 'redundancy', ok: false, detail: 'why', cause: 'copying' }]
+      }
+    }),
     'ok'
   ],
   ['a replica is damaged', surveyed(faulty('n1', 'damaged')), 'warning replicas_damaged'],

@@ -66,7 +66,7 @@ export const factsOf = (state: ClusterState | undefined, others: Partial<Facts> 
     version: '1.0.0',
     clusterName: 'c',
     ready: true,
-    reasons: [],
+    failedChecks: [],
     failureTolerance: 1,
     clusterVersion: { current: 1, known: 1, heldBackBy: [], advice: undefined }
   },

@@ -84,14 +84,10 @@ function collectNotes(members: readonly Member[]): string[] {
  * the cluster still uses an older file. The advice is read from `/readyz`, because the node can be ready in this state,
  * and `/status` omits the advice for a ready node.
  */
-async function olderFileAdvice(node: NodeClient, { reasons = [] }: AdvisedStatus): Promise<string[]> {
-  const isAdvice = (text: unknown): text is string =>
-    typeof text === 'string' && text.includes('the cluster follows an older file')
-  if (reasons.some(isAdvice)) return []
-  return (await node.readinessChecks())
-    .map(({ detail }) => detail)
-    .filter(isAdvice)
-    .slice(0, 1)
+async function olderFileAdvice(node: NodeClient, { failedChecks = [] }: AdvisedStatus): Promise<string[]> {
+  if (failedChecks.some(({ cause }) => cause === 'older_file')) return []
+  const check = (await node.readinessChecks()).find(({ cause }) => cause === 'older_file')
+  return check === undefined ? [] : [check.detail]
 }
 
 function diskText({ freeSpace, freeBytes }: Member): string {

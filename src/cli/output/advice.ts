@@ -27,6 +27,7 @@ export function buildAdvice(
   const {
     name = 'this node',
     reasons = [],
+    failedChecks = [],
     failureTolerance,
     storage,
     partitions,
@@ -45,18 +46,17 @@ export function buildAdvice(
   const masterless = partitions?.masterless ?? 0
   // Whether this newly joined node already reports that the cluster tolerates a failure, but the coordinator has not
   // yet confirmed that no replicas are missing. The advice is then to wait.
-  const isAwaitingReplicas =
-    (failureTolerance ?? 0) > 0 && reasons.some((reason) => reason.startsWith('redundancy: this node is new'))
-  // If this node has the wrong cluster secret, the members that it reports as missing are running and probably have a
-  // quorum. So do not advise a recovery, which would split the cluster.
-  const isSecretWrong = reasons.some((reason) => reason.includes('cluster.secret'))
+  const isAwaitingReplicas = (failureTolerance ?? 0) > 0 && failedChecks.some(({ cause }) => cause === 'copying')
+  // If the members that this node reports as missing reject it, they are running and probably have a quorum. So do not
+  // advise a recovery, which would split the cluster.
+  const isRejected = failedChecks.some(({ cause }) => cause === 'wrong_secret' || cause === 'no_invite')
   return [
     ...reasons.map((reason) => `${name} is not ready: ${reason}`),
     ...(storage?.freeSpace === 'short' || storage?.freeSpace === 'none' ? [fullDiskAdvice(name)] : []),
     ...(masterless > 0
       ? [
           `${masterless} of ${partitions?.count} partitions ${masterless === 1 ? 'has no master: it accepts' : 'have no master: they accept'} no writes, and can only be read with consistency=local`,
-          ...(isSecretWrong
+          ...(isRejected
             ? []
             : masterlessAdvice(
                 away,

@@ -116,9 +116,14 @@ export class ConnectionDiagnostics {
     return this.#ownInviteError !== undefined
   }
 
+  /** Whether one of these nodes, or by default of all that were dialled by name, has a different cluster secret. */
+  hasOtherSecret(names: readonly string[] = [...this.#withOtherSecret]): boolean {
+    return names.some((name) => this.#withOtherSecret.has(name))
+  }
+
   /** Returns a message that these nodes cannot be reached. It says so if one has a different cluster secret. */
   unreachedText(names: readonly string[]): string {
-    return `${names.join(', ')} cannot be reached${names.some((name) => this.#withOtherSecret.has(name)) ? `: ${WRONG_SECRET}` : ''}`
+    return `${names.join(', ')} cannot be reached${this.hasOtherSecret(names) ? `: ${WRONG_SECRET}` : ''}`
   }
 
   /** Forgets the recorded reasons why this node could not join a cluster. To be called once they no longer apply. */

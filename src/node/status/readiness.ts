@@ -1,6 +1,7 @@
+import type { MemberId } from '../../base/index.ts'
 import { groupsOf, partitionAt, rolesOf, runningPlan } from '../../core/cluster-map/index.ts'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.ts'
-import type { ReadinessReport } from '../../ports/index.ts'
+import type { PartitionReport, ReadinessCheck, ReadinessReport } from '../../ports/index.ts'
 import { START_AS_NEW_NODE } from '../../ports/index.ts'
 import { absentNames } from '../cluster/index.ts'
 import { partitionReports } from './reports.ts'
@@ -11,6 +12,8 @@ import type { NodeView } from './reports.ts'
  * time.
  */
 const ELECTION_MS_MAX = 5000
+
+type Explanation = Pick<ReadinessCheck, 'detail' | 'cause'>
 
 const ROLLED_BACK = `The disks of other members that had these writes were rolled back. The replicas here are kept, but not read. ${START_AS_NEW_NODE}`
 
@@ -27,24 +30,18 @@ const ROLLED_BACK = `The disks of other members that had these writes were rolle
  */
 export function readinessReport(view: NodeView): ReadinessReport {
   const { cluster, replicas, commit } = view
-  const map = cluster.map
+  const { map } = cluster
   const broken = replicas.all.filter((replica) => replica.failure !== undefined)
   const { rejection } = view.duplicateClusters
-  const decisive = [
+  const reports = partitionReports(view)
+  const timeFault = map === undefined ? undefined : view.time.describeFault(view.nowMs)
+  const checks: ReadinessCheck[] = [
     ...(rejection === undefined ? [] : [{ name: 'unique', ok: false, detail: rejection }]),
-    {
-      name: 'cluster',
-      ok: map !== undefined,
-      detail: map === undefined ? situationText(view) : `cluster ${map.clusterId}, epoch ${map.epoch}`
-    },
-    // If this node has no cluster map, skip the `admitted` check: it would only repeat the failure of the `cluster`
-    // check.
-    ...(map === undefined ? [] : [{ name: 'admitted', ...checkAdmission(view) }]),
-    {
-      name: 'identity',
-      ok: cluster.isRecognised,
-      detail: cluster.isRecognised ? 'no other process has it' : unrecognisedText(view)
-    },
+    // Without a cluster map, the `admitted` check would only repeat the failure of the `cluster` check.
+    ...(map === undefined
+      ? [notJoined('cluster', view)]
+      : [{ name: 'cluster', ok: true, detail: `cluster ${map.clusterId}, epoch ${map.epoch}` }, checkAdmission(view)]),
+    checkIdentity(view),
     {
       name: 'storage',
       ok: commit.failure === undefined && broken.length === 0,
@@ -58,67 +55,11 @@ export function readinessReport(view: NodeView): ReadinessReport {
       name: 'running',
       ok: !view.stopping && view.failed === undefined,
       detail: view.failed ?? (view.stopping ? 'stopping' : 'running')
-    }
-  ]
-  const reports = partitionReports(view)
-  const withoutMaster = reports
-    .filter((report) => report.role !== 'none' && report.master === undefined)
-    .map((report) => report.partition)
-  const missed =
-    map === undefined
-      ? []
-      : absentNames(
-          map,
-          [...new Set(withoutMaster.flatMap((index) => map.partitions[index]?.replicas ?? []))],
-          (member) => view.peerManager.isPresent(member)
-        )
-  const isMasterless = view.masterlessTime.measure(view) > ELECTION_MS_MAX
-  // A replica is "contradicted" if it holds committed writes that its master lacks. Such a replica is kept even if its
-  // partition is merged into another one, so it is reported under the partition that now owns the replica's first
-  // bucket.
-  const contradicted =
-    map === undefined
-      ? []
-      : [
-          ...new Set(
-            replicas.all.flatMap(({ group, machine: { slice } }) =>
-              group.isContradicted && slice !== undefined ? partitionAt(map, slice.range.first).position : []
-            )
-          )
-        ]
-  const timeFault = map === undefined ? undefined : view.time.describeFault(view.nowMs)
-  const informative = [
-    ...(cluster.record.now.isJoining && cluster.selfMember !== undefined
-      ? [
-          {
-            name: 'redundancy',
-            ok: false,
-            detail: isPlacedOnlyByOwnFile(view)
-              ? olderFileText(view)
-              : joiningText(view.rebalancer.underReplicatedCount)
-          }
-        ]
-      : []),
-    ...(contradicted.length === 0
-      ? []
-      : [
-          {
-            name: 'history',
-            ok: true,
-            detail: `this node has acknowledged writes that the masters of these partitions lack: ${contradicted.join(', ')}. ${ROLLED_BACK}`
-          }
-        ]),
-    ...fileNotes(view).map((detail) => ({ name: 'configuration', ok: true, detail })),
-    {
-      name: 'masters',
-      ok: !isMasterless,
-      detail:
-        withoutMaster.length === 0
-          ? isMasterless
-            ? 'no partition has a master that this node can reach'
-            : 'every partition held here has a master'
-          : `partitions held here without a master at the moment: ${withoutMaster.join(', ')}${missed.length === 0 ? '' : `; ${cluster.notices.unreachedText(missed)}`}`
     },
+    ...checkRedundancy(view),
+    ...checkHistory(view),
+    ...fileNotes(view).map((note) => ({ name: 'configuration', ok: true, ...note })),
+    checkMasters(view, reports),
     ...(timeFault === undefined ? [] : [{ name: 'time', ok: false, detail: timeFault }]),
     {
       name: 'replicas',
@@ -129,20 +70,69 @@ export function readinessReport(view: NodeView): ReadinessReport {
           : `${replicas.queues.size} of ${reports.length} partitions have a replica here`
     }
   ]
-  const checks = [...decisive, ...informative]
   return { ready: checks.every((check) => check.ok), checks, behindCount: behindCount(view) }
 }
 
+function checkRedundancy(view: NodeView): ReadinessCheck[] {
+  const { cluster, rebalancer } = view
+  if (!cluster.record.now.isJoining || cluster.selfMember === undefined) return []
+  const copying: Explanation = { detail: joiningText(rebalancer.underReplicatedCount), cause: 'copying' }
+  return [{ name: 'redundancy', ok: false, ...(explainOlderFile(view) ?? copying) }]
+}
+
 /**
- * Explains why no member has accepted this process. The usual cause is that no member is reached, as when all have
- * restarted at new ports.
+ * A replica is "contradicted" if it holds committed writes that its master lacks. Such a replica is kept even if its
+ * partition is merged into another one, so it is reported under the partition that now owns its first bucket.
  */
-function unrecognisedText({ cluster: { map, notices, selfMember }, peerManager }: NodeView): string {
+function checkHistory({ cluster: { map }, replicas }: NodeView): ReadinessCheck[] {
+  const positions = replicas.all.flatMap(({ group, machine: { slice } }) =>
+    map && slice && group.isContradicted ? partitionAt(map, slice.range.first).position : []
+  )
+  if (positions.length === 0) return []
+  const detail = `this node has acknowledged writes that the masters of these partitions lack: ${[...new Set(positions)].join(', ')}. ${ROLLED_BACK}`
+  return [{ name: 'history', ok: true, detail }]
+}
+
+function checkMasters(view: NodeView, reports: readonly PartitionReport[]): ReadinessCheck {
+  const ok = view.masterlessTime.measure(view) <= ELECTION_MS_MAX
+  const positions = reports.flatMap(({ role, master, partition }) =>
+    role !== 'none' && master === undefined ? partition : []
+  )
+  if (positions.length === 0) {
+    const detail = ok ? 'every partition held here has a master' : 'no partition has a master that this node can reach'
+    return { name: 'masters', ok, detail }
+  }
+  const holders = new Set(positions.flatMap((position) => view.cluster.map?.partitions[position]?.replicas ?? []))
+  const text = `partitions held here without a master at the moment: ${positions.join(', ')}`
+  return { name: 'masters', ok, ...withAbsent(view, text, [...holders]) }
+}
+
+/** The usual cause of a failure is that no member is reached, as when all have restarted at new ports. */
+function checkIdentity(view: NodeView): ReadinessCheck {
+  const { map, selfMember, isRecognised } = view.cluster
+  if (isRecognised) return { name: 'identity', ok: true, detail: 'no other process has it' }
   const text = 'waiting until a member of the cluster accepts this process as the original node, not a copy of it'
-  if (map === undefined) return text
-  const others = map.members.flatMap(({ id }) => (id === selfMember ? [] : id))
-  const absent = absentNames(map, others, (member) => peerManager.isPresent(member))
-  return absent.length === 0 ? text : `${text}; ${notices.unreachedText(absent)}`
+  const others = map?.members.flatMap(({ id }) => (id === selfMember ? [] : id)) ?? []
+  return { name: 'identity', ok: false, ...withAbsent(view, text, others) }
+}
+
+/** Adds to a check's text which of these members cannot be reached. */
+function withAbsent(
+  { cluster: { map, notices }, peerManager }: NodeView,
+  text: string,
+  members: readonly MemberId[]
+): Explanation {
+  const absent = map === undefined ? [] : absentNames(map, members, (member) => peerManager.isPresent(member))
+  if (absent.length === 0) return { detail: text }
+  const detail = `${text}; ${notices.unreachedText(absent)}`
+  return notices.hasOtherSecret(absent) ? { detail, cause: 'wrong_secret' } : { detail }
+}
+
+/** A check that fails because this node is not a member yet. */
+function notJoined(name: string, view: NodeView, detail = situationText(view)): ReadinessCheck {
+  const { notices } = view.cluster
+  const cause = notices.lacksInvite ? 'no_invite' : notices.hasOtherSecret() ? 'wrong_secret' : undefined
+  return { name, ok: false, detail, ...(cause && { cause }) }
 }
 
 /** Why this node is not a member yet, as text for operators. */
@@ -164,15 +154,14 @@ export function situationText({ cluster, options }: Pick<NodeView, 'cluster' | '
  * The readiness check for whether the cluster has admitted this node as a member. A node that is configured to hold no
  * replicas counts as admitted for as long as it is connected to the cluster.
  */
-export function checkAdmission(view: NodeView): { readonly ok: boolean; readonly detail: string } {
-  const { cluster, options } = view
-  if (options.hasNoReplicas === true)
-    return cluster.handshakes.isWelcome
-      ? { ok: true, detail: 'a member without replicas' }
-      : { ok: false, detail: situationText(view) }
-  return cluster.selfMember === undefined
-    ? { ok: false, detail: lostVoterText(view) ?? situationText(view) }
-    : { ok: true, detail: `member ${cluster.selfMember}` }
+export function checkAdmission(view: NodeView): ReadinessCheck {
+  const { handshakes, selfMember } = view.cluster
+  const name = 'admitted'
+  if (view.options.hasNoReplicas === true)
+    return handshakes.isWelcome ? { name, ok: true, detail: 'a member without replicas' } : notJoined(name, view)
+  return selfMember === undefined
+    ? notJoined(name, view, lostVoterText(view))
+    : { name, ok: true, detail: `member ${selfMember}` }
 }
 
 /**
@@ -215,50 +204,38 @@ function lostVoterText({ cluster: { map, notices }, options: { name }, health }:
   )
 }
 
-export const joiningText = (missing: number | undefined): string =>
+const joiningText = (missing: number | undefined): string =>
   missing === undefined || missing === 0
     ? 'this node is new, and waits until the coordinator reports that no replicas are missing'
     : `this node is new, and the cluster is still creating missing replicas (of ${missing} ${missing === 1 ? 'partition' : 'partitions'}; the cluster map counts as one): if another node was replaced now, data could be lost with it`
 
-/**
- * The text for when this node's configuration file places replicas here, but the cluster still follows an older file. A
- * new node does not propose a file that may be out of date (`judgeFirstFile`), so the operator must then restart an
- * existing member with that file.
- */
-function olderFileText({ cluster: { map, selfMember }, peerManager }: NodeView): string {
-  const name =
-    map?.members.find(({ id, leaving }) => id !== selfMember && !leaving && peerManager.isPresent(id))?.name ?? 'NAME'
-  return `this node's configuration file places replicas here, but the cluster follows an older file; to move the replicas here, copy the new file to ${name}, stop ${name}, and start it with: gokeydb -config=FILE -node=${name}`
-}
-
 /** The differences between the cluster and the configuration file that this node was started with. */
-function fileNotes(view: NodeView): readonly string[] {
-  const {
-    rebalancer: { fileRejection },
-    options: { origin },
-    cluster: { map }
-  } = view
-  if (fileRejection !== undefined) return [`the cluster does not follow the changed file: ${fileRejection}`]
+function fileNotes(view: NodeView): Explanation[] {
+  const { fileRejection } = view.rebalancer
+  const { origin } = view.options
+  const { map } = view.cluster
+  if (fileRejection !== undefined) return [{ detail: `the cluster does not follow the changed file: ${fileRejection}` }]
   if (origin.kind !== 'named' || map === undefined || runningPlan(map) !== undefined) return []
-  if (isPlacedOnlyByOwnFile(view)) return [olderFileText(view)]
+  const olderFile = explainOlderFile(view)
+  if (olderFile !== undefined) return [olderFile]
   if (map.partitions.length === origin.partitions) return []
-  return [
-    `the file says ${origin.partitions} partitions and the cluster has ${map.partitions.length}: a node requests the number in cluster.nodes only after that key has been edited; "gokeydb scale ${origin.partitions}" changes the number now`
-  ]
+  const detail = `the file says ${origin.partitions} partitions and the cluster has ${map.partitions.length}: a node requests the number in cluster.nodes only after that key has been edited; "gokeydb scale ${origin.partitions}" changes the number now`
+  return [{ detail }]
 }
 
 /**
- * Whether this node's configuration file assigns replicas to this node, but the cluster map has none here, because the
- * map follows another version of the file. Always false while a scaling plan is running.
+ * What to do if this node's configuration file assigns replicas to it, but the cluster map has none here, because it
+ * follows an older file. A new node does not propose a file that may be out of date (`judgeFirstFile`), so the operator
+ * must restart an existing member with that file. Undefined otherwise, and while a scaling plan is running.
  */
-function isPlacedOnlyByOwnFile({ options: { origin, name }, cluster: { map, selfMember } }: NodeView): boolean {
-  if (
-    origin.kind !== 'named' ||
-    map?.replicaCount !== PLACED_BY_FILE ||
-    selfMember === undefined ||
-    runningPlan(map) !== undefined
-  )
-    return false
-  const isPlacedHere = origin.groups?.some(({ master, slaves }) => master === name || slaves.includes(name)) === true
-  return isPlacedHere && !map.partitions.some(({ replicas }) => replicas.includes(selfMember))
+function explainOlderFile({ options, cluster: { map, selfMember }, peerManager }: NodeView): Explanation | undefined {
+  const { origin, name: own } = options
+  if (origin.kind !== 'named' || map?.replicaCount !== PLACED_BY_FILE || selfMember === undefined) return undefined
+  const isPlacedByFile = origin.groups?.some(({ master, slaves }) => master === own || slaves.includes(own)) === true
+  const isPlacedByMap = map.partitions.some(({ replicas }) => replicas.includes(selfMember))
+  if (!isPlacedByFile || isPlacedByMap || runningPlan(map) !== undefined) return undefined
+  const name =
+    map.members.find(({ id, leaving }) => id !== selfMember && !leaving && peerManager.isPresent(id))?.name ?? 'NAME'
+  const detail = `this node's configuration file places replicas here, but the cluster follows an older file; to move the replicas here, copy the new file to ${name}, stop ${name}, and start it with: gokeydb -config=FILE -node=${name}`
+  return { detail, cause: 'older_file' }
 }

@@ -37,6 +37,7 @@ export function statusReport(view: NodeView): StatusReport {
     needsInvites: isClosed(cluster.map),
     ready: readiness.ready,
     reasons: failedChecks.map(({ name, detail }) => `${name}: ${detail}`),
+    failedChecks,
     limits: {
       keyBytesMax: KEY_BYTES_MAX,
       valueBytesMax: VALUE_BYTES_MAX,

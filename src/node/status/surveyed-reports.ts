@@ -13,7 +13,7 @@ import type { SurveyResults, MasterClaim, SurveyResponse } from './survey.ts'
 import { readBackupAge } from './backup-age.ts'
 import { isCaughtUpLearner } from './cluster-state.ts'
 import { hasFaults } from './integrity-reporter.ts'
-import { joiningText, readinessReport } from './readiness.ts'
+import { readinessReport } from './readiness.ts'
 import { memberReports, partitionReports } from './reports.ts'
 import type { NodeView } from './reports.ts'
 
@@ -66,9 +66,7 @@ function ownCondition(view: NodeView): NodeCondition {
   return {
     version: options.version,
     isReady: ready,
-    ...(!ready && checks.every(({ ok, detail }) => ok || detail === joiningText(view.rebalancer.underReplicatedCount))
-      ? { isNew: true }
-      : {}),
+    ...(!ready && checks.every(({ ok, cause }) => ok || cause === 'copying') ? { isNew: true } : {}),
     ...(view.stopping || view.rebalancer.client.isRequestingExit ? { isStopping: true } : {}),
     ...(replicaTransfer === undefined ? {} : { replicaTransfer }),
     ...(hasFaults(faults) ? { faults } : {}),

@@ -103,7 +103,13 @@ export type NodeCounts = s.Of<typeof remembered>
 const check = s.object({
   name: s.string(),
   ok: s.boolean(),
-  detail: s.string('For people. The wording may change.')
+  detail: s.string('For people. The wording may change.'),
+  /**
+   * For programs, where the remedy depends on more than the check's name. `copying`: the node is new, and waits for
+   * missing replicas. `older_file`: its configuration file places replicas on it, but the cluster follows an older one.
+   * `wrong_secret`, `no_invite`: the members that it misses probably run, but reject it.
+   */
+  cause: s.optional(s.picklist('copying', 'older_file', 'wrong_secret', 'no_invite'))
 })
 export type ReadinessCheck = s.Of<typeof check>
 export const readinessChecksSchema = s.named('ReadinessChecks', s.array(check))
@@ -137,6 +143,7 @@ export const statusFields = {
   needsInvites: s.boolean('Whether only invited nodes are admitted.'),
   ready: s.boolean(),
   reasons: s.array(s.string(), 'Why the node is not ready, for people.'),
+  failedChecks: readinessChecksSchema,
   limits: s.object({
     keyBytesMax: s.integer(),
     valueBytesMax: s.integer(),

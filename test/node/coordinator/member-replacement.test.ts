@@ -185,10 +185,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
     expect.ok(await world.until(() => d.driver?.readiness().ready === true, 20_000), 'it is a member')
     expect.is(replicaCountOf(world, 'd'), 0)
     expect.match(
-      d.driver
-        ?.readiness()
-        .checks.map(({ detail }) => detail)
-        .join() ?? '',
+      d.driver?.readiness().checks.find(({ cause }) => cause === 'older_file')?.detail ?? '',
       /the cluster follows an older file; .* copy the new file to a, .* gokeydb -config=FILE -node=a/
     )
     world.node('a').origin = d.origin

@@ -1,3 +1,4 @@
+import { WRONG_SECRET } from '../../../src/ports/index.ts'
 import { expect, suite } from '../../harness.ts'
 import type { World } from '../../../sim/world/world.ts'
 import { startGrownCluster } from '../scaling-world.ts'
@@ -17,6 +18,23 @@ suite('a node that is isolated from all others', ({ test }) => {
       await world.run(20_000)
       expect.is(isReady(), true, name)
     }
+  })
+
+  test('gives the secret as the cause once a member has rejected it', async () => {
+    const world = await startGrownCluster('other secret', 'abc', 1)
+    const driver = world.node('a').driver!
+    const causes = () => driver.status().failedChecks.map(({ name, cause }) => [name, cause])
+    world.partition(['a'], ['b', 'c'])
+    await world.run(40_000)
+    expect.equal(causes(), [['masters', undefined]])
+    driver.input({
+      kind: 'dial-failed',
+      target: world.node('b').driver!.status().peer,
+      reason: WRONG_SECRET,
+      refused: false
+    })
+    await world.run(1)
+    expect.equal(causes(), [['masters', 'wrong_secret']])
   })
 })
 

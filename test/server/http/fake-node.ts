@@ -274,6 +274,7 @@ export class FakeNode implements NodeApi {
       needsInvites: false,
       ready: true,
       reasons: [],
+      failedChecks: [],
       limits: {
         keyBytesMax: 1024,
         valueBytesMax: 1024 * 1024,

@@ -280,10 +280,10 @@ class ClusterObserver {
     // splits cause elections too, but may last minutes and do not justify fast polling.
     this.#isFailover = isInProgress && state?.members.some(({ running }) => !running) === true
     this.#informants = state === undefined ? [] : selectMembersToQuery(state)
-    const { name, version, clusterName, ready, reasons, failureTolerance, clusterVersion } = status
+    const { name, version, clusterName, ready, failedChecks, failureTolerance, clusterVersion } = status
     const { zones = [], machines = [] } = status
     const facts: Facts = {
-      status: { name, version, clusterName, ready, reasons, failureTolerance, clusterVersion, zones, machines },
+      status: { name, version, clusterName, ready, failedChecks, failureTolerance, clusterVersion, zones, machines },
       partitioning: { auto: status.partitioning.auto, advice: status.partitioning.advice },
       state,
       overdue,
