@@ -37,7 +37,6 @@ import {
   collectMeasurements,
   countRemembered,
   masterNews,
-  memberReports,
   partitionReports,
   readinessReport,
   settingsReport,
@@ -243,7 +242,7 @@ export abstract class LocalApi implements NodeApi {
   }
 
   members(): readonly MemberReport[] {
-    return memberReports(this.parts.status.view())
+    return this.parts.cluster.clusterFigures().members()
   }
 
   partitions(): readonly PartitionReport[] {

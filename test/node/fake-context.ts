@@ -1,9 +1,10 @@
 import { silentLogger, toMemberId } from '../../src/base/index.ts'
 import type { MemberId, PeerId } from '../../src/base/index.ts'
+import type { NodeParts } from '../../src/node/assembly.ts'
 import { RpcDispatcher } from '../../src/node/cluster/calls/rpc-dispatcher.ts'
 import type { ClusterContext } from '../../src/node/cluster/context.ts'
 import type { PartitionsContext } from '../../src/node/partitions/context.ts'
-import type { StatusContext } from '../../src/node/status/context.ts'
+import type { Environment } from '../../src/node/environment.ts'
 import { defaultTuning } from '../../src/ports/index.ts'
 import { Timers } from '../../src/node/timers.ts'
 import { peerOf } from '../core/cluster-map/harness.ts'
@@ -16,8 +17,16 @@ export type Fake<T> = T extends ((...args: never[]) => unknown) | string | numbe
 /** Creates a stub with only the members that the test uses. */
 export const fake = <T>(members: NoInfer<Fake<T>>): T => members as T
 
+/** The parts of all subsystems below status and their environment, in one object. */
+export type AllParts = Environment &
+  NodeParts['partitions'] &
+  NodeParts['cluster'] &
+  NodeParts['integrity'] &
+  NodeParts['store'] &
+  NodeParts['control']
+
 /** Fits the constructors of all subsystems. */
-type AnyContext = StatusContext & { readonly events: PartitionsContext['events'] & ClusterContext['events'] }
+type AnyContext = AllParts & { readonly events: PartitionsContext['events'] & ClusterContext['events'] }
 
 /**
  * The context for a test of one class: silent, at time 0 and with the default tuning, unless `parts` says otherwise.

@@ -2,8 +2,8 @@ import type { ProgramStep } from '../../protocols/kv/index.ts'
 import type { World } from '../../sim/world/world.ts'
 import { decodeReply, type Reply } from '../../src/core/redis/index.ts'
 import type { NodeParts } from '../../src/node/assembly.ts'
-import type { NodeView } from '../../src/node/status/reports.ts'
 import type { ProgramResponse } from '../../src/ports/index.ts'
+import type { AllParts } from './fake-context.ts'
 import { callStore } from './store-world.ts'
 
 export const OPTIONS = { timeoutMs: 20_000 }
@@ -23,9 +23,18 @@ export const run = async (world: World, at: string, ...words: string[]): Promise
     })
   )
 
-export const partsOf = (world: World, name: string): NodeView =>
-  (world.node(name).driver as unknown as { readonly parts: NodeParts }).parts.status.view()
-export const queuesOf = (world: World, name: string): NodeView['replicas']['queues'] =>
+export function partsOf(world: World, name: string): AllParts {
+  const { parts } = world.node(name).driver as unknown as { readonly parts: NodeParts }
+  return {
+    ...parts.store.context,
+    ...parts.partitions,
+    ...parts.cluster,
+    ...parts.integrity,
+    ...parts.store,
+    ...parts.control
+  }
+}
+export const queuesOf = (world: World, name: string): AllParts['replicas']['queues'] =>
   partsOf(world, name).replicas.queues
 export const masterOf = (world: World): string =>
   world.running().find(({ name }) => [...queuesOf(world, name).all()].some(({ replica }) => replica.isMaster))!.name

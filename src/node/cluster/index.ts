@@ -10,6 +10,8 @@ import { EarlyFrameBuffer } from './connections/early-frame-buffer.ts'
 import type { Hello } from './connections/link.ts'
 import { Outbox } from './connections/outbox.ts'
 import type { ClusterEvents } from './context.ts'
+import { clusterFigures } from './figures.ts'
+import type { ClusterFigures } from './figures.ts'
 import { MapWatchRegistry } from './map-watch-registry.ts'
 import { DuplicateClusterDetector } from './peers/duplicate-cluster-detector.ts'
 import { FitnessMonitor } from './peers/fitness-monitor.ts'
@@ -56,6 +58,7 @@ export interface ClusterParts extends Pick<ReplicaEvents, 'sendToMember' | 'isMa
   readonly early: EarlyFrameBuffer
   /** Frames whose senders know of a revocation that this node's map lacks. They are held until it has caught up. */
   readonly heldFrames: EarlyFrameBuffer
+  readonly clusterFigures: () => ClusterFigures
 }
 
 /** What the cluster needs from the subsystems above. */
@@ -144,5 +147,7 @@ export function createCluster(needs: ClusterNeeds, random: Prng, above: ClusterL
   const peers = { peerManager, health, relayManager, duplicateClusters, fitnessReporter: new FitnessReporter(context) }
   const frames = { outbox, early, heldFrames: new EarlyFrameBuffer() }
   const forReplicas = { sendToMember, isMajorityPresent, replicasMayStart }
-  return { time, cluster, mapWatches, fitnessMonitor, calls, ...peers, ...frames, ...forReplicas }
+  const parts = { time, cluster, mapWatches, fitnessMonitor, calls, ...peers, ...frames, ...forReplicas }
+  const all = { ...needs, ...parts }
+  return { ...parts, clusterFigures: () => clusterFigures(all) }
 }

@@ -3,7 +3,8 @@ import type { Prng } from '../../base/index.ts'
 import type { ClusterParts } from '../cluster/index.ts'
 import type { IntegrityParts } from '../integrity/index.ts'
 import type { StoreParts } from '../store/index.ts'
-import type { ControlContext } from './context.ts'
+import { controlFigures } from './figures.ts'
+import type { ControlFigures, Sources } from './figures.ts'
 import type { PollMembers } from './member/liveness-checker.ts'
 import { MapSynchronizer } from './member/map-synchronizer.ts'
 import { ScriptReplicator } from './member/script-replicator.ts'
@@ -13,18 +14,9 @@ import { Rebalancer } from './rebalancer.ts'
 
 export { hasData } from './coordinator/master-report-store.ts'
 export type { SettingsResponse } from './coordinator/settings-service.ts'
-export {
-  domainTolerance,
-  failureTolerance,
-  masterlessCount,
-  type MastersView,
-  type ToleranceView
-} from './coordinator/tolerance.ts'
 export type { PlacementReporter } from './master/placement-reporter.ts'
 export { changeAdmission } from './member/admission-changes.ts'
-export { countedMembers, pendingSplitCount } from './member/pending-split-poller.ts'
 export { changeTokens } from './member/token-changes.ts'
-export { UNTAGGED_COST_TEXT } from './member/untagged-writes.ts'
 export type { Rebalancer } from './rebalancer.ts'
 
 export interface ControlParts {
@@ -32,9 +24,10 @@ export interface ControlParts {
   readonly scriptReplicator: ScriptReplicator
   /** What `changeTokens` and `changeAdmission` work with. */
   readonly changeParts: SeenChangeParts
+  readonly controlFigures: () => ControlFigures
 }
 
-type ControlNeeds = ControlContext &
+type ControlNeeds = Sources &
   Pick<ClusterParts, 'calls' | 'mapWatches'> &
   Pick<IntegrityParts, 'verifier'> &
   Pick<StoreParts, 'gateway' | 'meter'>
@@ -45,5 +38,5 @@ export function createControl(needs: ControlNeeds, random: Prng, pollMembers: Po
   const rebalancer = new Rebalancer(needs, calls, needs.verifier, writes, random, pollMembers)
   const changeParts = { cluster, client: rebalancer.client, watches: mapWatches, gateway, turn }
   const scriptReplicator = new ScriptReplicator(changeParts, new MapSynchronizer(needs, calls))
-  return { rebalancer, scriptReplicator, changeParts }
+  return { rebalancer, scriptReplicator, changeParts, controlFigures: () => controlFigures(needs, rebalancer) }
 }

@@ -3,6 +3,8 @@ import { isDataKey, parseDataKey } from '../../core/disk-format/index.ts'
 import type { Damage } from '../../ports/index.ts'
 import type { ClusterParts } from '../cluster/index.ts'
 import type { RepairContext } from './context.ts'
+import { integrityFigures } from './figures.ts'
+import type { IntegrityFigures } from './figures.ts'
 import { LogRepairer } from './repair/log-repairer.ts'
 import { RecordRepairer } from './repair/record-repairer.ts'
 import { repairMetadataRecord } from './scrub/repair-metadata.ts'
@@ -25,6 +27,7 @@ export interface IntegrityParts {
   readonly verifier: ReplicaVerifier
   readonly snapshots: SnapshotReceiver
   readonly snapshotSender: SnapshotSender
+  readonly integrityFigures: () => IntegrityFigures
   /** Passes a damaged disk record to the part that can repair it, or can drop it safely. */
   onDamage(damage: Damage): void
 }
@@ -39,14 +42,17 @@ export function createIntegrity(
   const repair = (key: Uint8Array, reason: string): boolean => repairMetadataRecord({ ...needs, watches }, key, reason)
   const scrubber = new Scrubber(context, needs.calls, { repair })
   const verifier = new ReplicaVerifier(context, scrubber)
+  const snapshots = new SnapshotReceiver(context)
+  const reporting = { ...context, scrubber, snapshots }
   return {
     repairs,
     logRepairs: new LogRepairer(needs),
     scrubber,
     scrubRuns: new ScrubRunService(context, needs.calls, scrubber),
     verifier,
-    snapshots: new SnapshotReceiver(context),
+    snapshots,
     snapshotSender: new SnapshotSender(context, verifier, scrubber),
+    integrityFigures: () => integrityFigures(reporting),
     onDamage({ key, reason }) {
       if (isDataKey(key)) {
         const record = parseDataKey(key)

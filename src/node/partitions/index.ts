@@ -8,6 +8,8 @@ import type { TimeEstimate } from '../../ports/index.ts'
 import type { ClusterMap } from '../../../protocols/cluster/index.ts'
 import type { Environment } from '../environment.ts'
 import type { Persistence, ReplicaEvents } from './context.ts'
+import { partitionFigures } from './figures.ts'
+import type { PartitionFigures } from './figures.ts'
 import { BucketDoubleBuffer } from './persistence/bucket-double-buffer.ts'
 import { DatabaseBloomFilters } from './persistence/database-filters.ts'
 import { GroupCommit } from './persistence/group-commit.ts'
@@ -20,6 +22,7 @@ import type { ResultListener } from './replicas/state-machine/kv-machine.ts'
 import type { MapListener } from './replicas/state-machine/map-machine.ts'
 
 export type { Persistence, ReplicaEvents } from './context.ts'
+export { roleOf } from './figures.ts'
 export { beginBoot, claimDisk, type BootState } from './persistence/boot.ts'
 export { NO_FILE } from './persistence/file-edits.ts'
 export { monitorFreeSpace } from './persistence/filling-disk.ts'
@@ -77,7 +80,6 @@ export {
   type RepairOutcome
 } from './replicas/record-repairs.ts'
 export type { ReplicaSet } from './replicas/replica-set.ts'
-export { OVERDRAFT_SHARE } from './replicas/replica/log-budget.ts'
 export type { SnapshotProgress } from './replicas/replica/log-throttle.ts'
 export type { Replica } from './replicas/replica/replica.ts'
 export { canResync } from './replicas/replica/resync-backoff.ts'
@@ -91,6 +93,7 @@ export type { SystemPartition } from './replicas/system-partition.ts'
 export interface PartitionParts extends Persistence {
   readonly replicas: ReplicaSet
   readonly programHost: Required<Host>
+  readonly partitionFigures: () => PartitionFigures
 }
 
 /** What the partitions need from the subsystems above. */
@@ -138,5 +141,7 @@ export function createPartitions(needs: PartitionsNeeds, random: Prng, above: Pa
   const persistence = { boot, commit, writeBuffer, filters, doubleBuffer, ranges }
   const services = { ...above, time: needs.time, programHost, turn }
   const replicas = new ReplicaSet({ ...needs, ...persistence, events: above }, services, random)
-  return { ...persistence, replicas, programHost }
+  const parts = { ...persistence, replicas, programHost }
+  const context = { ...needs, ...parts }
+  return { ...parts, partitionFigures: () => partitionFigures(context, above.map()) }
 }

@@ -1,5 +1,5 @@
 import type { MemberId } from '../../base/index.ts'
-import type { ClusterMap, NodeActivity } from '../../../protocols/cluster/index.ts'
+import type { NodeActivity } from '../../../protocols/cluster/index.ts'
 import type { ActivityReport } from '../../ports/index.ts'
 import { BroadcastRpc } from '../cluster/index.ts'
 import type { StatusContext } from './context.ts'
@@ -49,8 +49,8 @@ export class ActivitySurvey {
       from: 'trusted',
       cost: 'own',
       everyMs: Infinity,
-      callback: (_request, _from, reply, nowMs) => {
-        if (node.cluster.map !== undefined) reply({ activity: this.#ownActivity(node.cluster.map, nowMs) })
+      callback: (_request, _from, reply) => {
+        if (node.cluster.map !== undefined) reply({ activity: node.storeFigures().activity(node.cluster.map) })
       },
       onLateReply: (member, { id, activity }, nowMs) => {
         if (id === this.#id) this.#take(member, activity, nowMs)
@@ -93,11 +93,6 @@ export class ActivitySurvey {
     )
   }
 
-  #ownActivity(map: ClusterMap, nowMs: number): NodeActivity {
-    const crossPartition = this.#node.replicas.queues.transactionMeter.activity(nowMs)
-    return { ...this.#node.meter.activity(map, nowMs), ...(crossPartition && { crossPartition }) }
-  }
-
   #take(member: MemberId, activity: NodeActivity, nowMs: number): void {
     if (this.#silent.delete(member)) this.#replies.set(member, { activity, atMs: nowMs })
   }
@@ -120,7 +115,7 @@ export class ActivitySurvey {
     const { map, selfMember } = this.#node.cluster
     if (map === undefined) return undefined
     for (const [member, { atMs }] of this.#replies) if (nowMs - atMs > REPLY_AGE_MS_MAX) this.#replies.delete(member)
-    const own = this.#ownActivity(map, nowMs)
+    const own = this.#node.storeFigures().activity(map)
     const nodes = map.members.map(({ id, name }) => ({
       name,
       activity: id === selfMember ? own : this.#replies.get(id)?.activity

@@ -1,12 +1,11 @@
 import { BUCKET_COUNT, SYSTEM_PARTITION } from '../../base/index.ts'
 import type { MemberId, PartitionId } from '../../base/index.ts'
-import { machinesIn, memberName, preferredZoneOf, rolesOf, zonesOf } from '../../core/cluster-map/index.ts'
+import { memberName, preferredZoneOf, rolesOf } from '../../core/cluster-map/index.ts'
 import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocols/cluster/index.ts'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.ts'
-import type { ClusterState, GroupState, MasterNews, MemberState } from '../../ports/index.ts'
+import type { ClusterState, GroupState, MasterNews } from '../../ports/index.ts'
 import type { SurveyResults } from './survey.ts'
 import { hasData } from '../control/index.ts'
-import { groupsIn, relayedLinks } from './reports.ts'
 import type { NodeView } from './reports.ts'
 
 const NONE: readonly never[] = []
@@ -20,27 +19,16 @@ export class ClusterStateCache {
 
   /** The state of the whole cluster as this node sees it now. Undefined if the node has no cluster map. */
   of(view: NodeView): ClusterState | undefined {
-    const {
-      cluster: { map },
-      options,
-      rebalancer
-    } = view
+    const { cluster, options, rebalancer } = view
+    const { map } = cluster
     if (map === undefined) return undefined
-    const members = memberStates(view, map)
+    const nodes = view.clusterFigures().state(map)
     const mayLead = possibleMasters(view, map)
-    const relayed = relayedLinks(view)
-    const otherClusters = view.duplicateClusters.all
-    const withoutReplicas = view.cluster.handshakes.membersWithoutReplicas().map(({ hello }) => hello.name)
-    if (options.hasNoReplicas === true) withoutReplicas.push(options.name)
-    if (!this.#hasChanged(view, map, JSON.stringify([members, mayLead, relayed, otherClusters, withoutReplicas])))
-      return this.#state
+    if (!this.#hasChanged(view, map, JSON.stringify([nodes, mayLead]))) return this.#state
     const groupOf = groupStates(view, map, new Set(mayLead))
     this.#state = {
       epoch: map.epoch,
-      members,
-      relayed,
-      otherClusters,
-      ...(withoutReplicas.length === 0 ? {} : { withoutReplicas: withoutReplicas.sort() }),
+      ...nodes,
       partitions: map.partitions.map((partition) => {
         const { id, range, replicas } = partition
         // Until its master has reported, a partition that was just split off is presumed to be on its initial voters.
@@ -106,40 +94,6 @@ const possibleMasters = ({ peerManager }: NodeView, { members }: ClusterMap): Me
     .filter(
       (id) => peerManager.seemsRunning(id) || (peerManager.isPresent(id) && peerManager.isConnected(id) !== false)
     )
-
-function memberStates(
-  { options, cluster, peerManager, health, time, nowMs }: NodeView,
-  map: ClusterMap
-): MemberState[] {
-  const records = new Map(peerManager.membership.members().map(({ record }) => [record.peer, record]))
-  return map.members
-    .map(({ id, name, peer, leaving, ...zones }): MemberState => {
-      const record = peer === undefined ? undefined : records.get(peer)
-      const revoked = peer !== undefined && cluster.entry.isRevoked(peer)
-      const goneSinceMs = peer === undefined ? undefined : peerManager.goneSinceMs(peer)
-      const aheadMs = peer === undefined ? undefined : time.clockAheadMs(peer)
-      const self = peer === options.peer
-      return {
-        name,
-        self,
-        leaving,
-        revoked,
-        ...zonesOf({ ...zones, machine: machinesIn(map)(id) }),
-        ...groupsIn(map).get(id),
-        health: revoked ? 'dead' : (record?.health ?? 'unknown'),
-        http: record?.http ?? '',
-        hasJoined: peer !== undefined,
-        running: !revoked && peerManager.seemsRunning(id),
-        diskHangs: self ? health.isOwnDiskHanging : health.isHanging(id),
-        goneSeconds:
-          goneSinceMs === undefined || goneSinceMs === -Infinity
-            ? undefined
-            : Math.max(0, Math.floor((nowMs - goneSinceMs) / 1000)),
-        clockAheadSeconds: aheadMs === undefined ? undefined : Math.trunc(aheadMs / 1000) + 0 // adding 0 turns -0 into 0
-      }
-    })
-    .sort((a, b) => (a.name < b.name ? -1 : 1))
-}
 
 /** Whether this partition was split off by the scaling plan that is running. */
 const isSplitOff = ({ plan }: ClusterMap, { range }: MapPartition): boolean =>

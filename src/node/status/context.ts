@@ -5,6 +5,18 @@ import type { IntegrityParts } from '../integrity/index.ts'
 import type { PartitionParts } from '../partitions/index.ts'
 import type { StoreParts } from '../store/index.ts'
 
-/** Status reports on all other subsystems. */
+/**
+ * Status takes its numbers from the subsystems' figures. It needs a few parts besides: to query the members, and to
+ * combine what the replicas, the masters' reports and the gateway know of each partition's master.
+ */
 export interface StatusContext
-  extends Environment, PartitionParts, ClusterParts, IntegrityParts, StoreParts, ControlParts {}
+  extends
+    Environment,
+    Pick<PartitionParts, 'partitionFigures' | 'boot' | 'replicas'>,
+    Pick<ClusterParts, 'clusterFigures' | 'cluster' | 'calls' | 'health' | 'peerManager' | 'time'>,
+    Pick<IntegrityParts, 'integrityFigures'>,
+    Pick<StoreParts, 'storeFigures'>,
+    Pick<ControlParts, 'controlFigures'> {
+  readonly gateway: Pick<StoreParts['gateway'], 'masterHint'>
+  readonly rebalancer: Pick<ControlParts['rebalancer'], 'reports'>
+}

@@ -1,6 +1,5 @@
 import { SYSTEM_PARTITION } from '../../base/index.ts'
 import type { Replica } from '../partitions/index.ts'
-import { masterless } from './reports.ts'
 import type { NodeView } from './reports.ts'
 
 /**
@@ -48,7 +47,7 @@ export class MasterlessTimer {
       nowMs
     } = view
     if (map === undefined) return 0
-    this.#sinceMs = masterless(view) === map.partitions.length ? (this.#sinceMs ?? nowMs) : undefined
+    this.#sinceMs = view.controlFigures().masterless() === map.partitions.length ? (this.#sinceMs ?? nowMs) : undefined
     return nowMs - (this.#sinceMs ?? nowMs)
   }
 }

@@ -29,10 +29,10 @@ const ROLLED_BACK = `The disks of other members that had these writes were rolle
  * Full disks do not count: a load balancer would drop every node, and with them the deletes that free space.
  */
 export function readinessReport(view: NodeView): ReadinessReport {
-  const { cluster, replicas, commit } = view
+  const { cluster, replicas } = view
   const { map } = cluster
-  const broken = replicas.all.filter((replica) => replica.failure !== undefined)
-  const { rejection } = view.duplicateClusters
+  const { failure, storage } = view.partitionFigures()
+  const { rejection } = view.clusterFigures()
   const reports = partitionReports(view)
   const timeFault = map === undefined ? undefined : view.time.describeFault(view.nowMs)
   const checks: ReadinessCheck[] = [
@@ -42,15 +42,7 @@ export function readinessReport(view: NodeView): ReadinessReport {
       ? [notJoined('cluster', view)]
       : [{ name: 'cluster', ok: true, detail: `cluster ${map.clusterId}, epoch ${map.epoch}` }, checkAdmission(view)]),
     checkIdentity(view),
-    {
-      name: 'storage',
-      ok: commit.failure === undefined && broken.length === 0,
-      detail:
-        commit.failure?.message ??
-        (broken.length === 0
-          ? `batch ${commit.durable} is durable`
-          : `${broken.length} replicas stopped: ${broken[0]?.failure}`)
-    },
+    { name: 'storage', ok: failure === undefined, detail: failure ?? `batch ${storage.durableBatch} is durable` },
     {
       name: 'running',
       ok: !view.stopping && view.failed === undefined,
@@ -74,9 +66,9 @@ export function readinessReport(view: NodeView): ReadinessReport {
 }
 
 function checkRedundancy(view: NodeView): ReadinessCheck[] {
-  const { cluster, rebalancer } = view
+  const { cluster } = view
   if (!cluster.record.now.isJoining || cluster.selfMember === undefined) return []
-  const copying: Explanation = { detail: joiningText(rebalancer.underReplicatedCount), cause: 'copying' }
+  const copying: Explanation = { detail: joiningText(view.controlFigures().underReplicatedCount), cause: 'copying' }
   return [{ name: 'redundancy', ok: false, ...(explainOlderFile(view) ?? copying) }]
 }
 
@@ -170,9 +162,9 @@ export function checkAdmission(view: NodeView): ReadinessCheck {
  * too, since they need the other nodes. Lost values and data that differs from other replicas do not count, because
  * waiting would not fix them.
  */
-function behindCount({ cluster: { map, selfMember }, replicas, integrity }: NodeView): number {
+function behindCount({ cluster: { map, selfMember }, replicas, integrityFigures }: NodeView): number {
   if (map === undefined || selfMember === undefined) return 0
-  const { damaged } = integrity.faults()
+  const { damaged } = integrityFigures().faults()
   return groupsOf(map).filter(({ id, replicas: desired }) => {
     if (!desired.includes(selfMember)) return false
     if (desired.length > 1 && damaged.includes(id)) return true
@@ -211,7 +203,7 @@ const joiningText = (missing: number | undefined): string =>
 
 /** The differences between the cluster and the configuration file that this node was started with. */
 function fileNotes(view: NodeView): Explanation[] {
-  const { fileRejection } = view.rebalancer
+  const { fileRejection } = view.controlFigures()
   const { origin } = view.options
   const { map } = view.cluster
   if (fileRejection !== undefined) return [{ detail: `the cluster does not follow the changed file: ${fileRejection}` }]

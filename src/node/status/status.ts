@@ -1,41 +1,38 @@
 import { SYSTEM_PARTITION } from '../../base/index.ts'
 import { isClosed, memberById } from '../../core/cluster-map/index.ts'
-import type { StatusReport } from '../../ports/index.ts'
+import type { Measurements, NodeCounts, StatusReport } from '../../ports/index.ts'
 import { KEY_BYTES_MAX, TIMEOUT_MS_MAX, VALUE_BYTES_MAX } from '../../ports/index.ts'
-import { collectCounters } from './counters.ts'
-import { partitioningReport } from './partitioning.ts'
+import { computeRates } from './activity-report.ts'
 import { checkAdmission, readinessReport } from './readiness.ts'
-import { domainTolerance, failureTolerance } from '../control/index.ts'
-import { toleranceView } from './reports.ts'
 import type { NodeView } from './reports.ts'
 
 /** The state of this node, as `GET /status` returns it. */
 export function statusReport(view: NodeView): StatusReport {
-  const { options, cluster } = view
-  const readiness = readinessReport(view)
-  const failedChecks = readiness.checks.filter(({ ok }) => !ok)
-  const tolerance = toleranceView(view)
-  const { zones, machines } = domainTolerance(tolerance, () => view.rebalancer.reportedZones(view.nowMs))
-  const replicaTransfer = view.transferProgress.report(view.nowMs)
+  const { options, cluster, replicas, nowMs } = view
+  const { map } = cluster
+  const control = view.controlFigures()
+  const failedChecks = readinessReport(view).checks.filter(({ ok }) => !ok)
+  const coordinator = replicas.get(SYSTEM_PARTITION)?.master
+  const replicaTransfer = view.transferProgress.report(nowMs)
   return {
     name: options.name,
     peer: options.peer,
     version: options.version,
     memberId: cluster.selfMember,
     clusterId: cluster.clusterId,
-    clusterName: cluster.map?.clusterName ?? options.clusterName,
+    clusterName: map?.clusterName ?? options.clusterName,
     epoch: cluster.epoch,
     clusterVersion: cluster.clusterVersions.report,
-    partitioning: partitioningReport(view),
-    time: view.time.report(view.nowMs),
-    coordinator: coordinatorOf(view),
+    partitioning: control.partitioning(),
+    time: view.time.report(nowMs),
+    coordinator: map === undefined || coordinator === undefined ? undefined : memberById(map, coordinator)?.name,
     generation: view.boot.generation,
-    uptimeMs: Math.round(view.nowMs - view.startedMs),
+    uptimeMs: Math.round(nowMs - view.startedMs),
     multiaddrs: view.transport.multiaddrs(),
     http: options.http,
     admitted: checkAdmission(view).ok,
-    needsInvites: isClosed(cluster.map),
-    ready: readiness.ready,
+    needsInvites: isClosed(map),
+    ready: failedChecks.length === 0,
     reasons: failedChecks.map(({ name, detail }) => `${name}: ${detail}`),
     failedChecks,
     limits: {
@@ -45,15 +42,36 @@ export function statusReport(view: NodeView): StatusReport {
       requestsMax: options.tuning.requestsMax,
       memoryBytes: options.memoryBytes
     },
-    ...collectCounters(view),
-    failureTolerance: failureTolerance(tolerance),
-    ...(replicaTransfer === undefined ? {} : { replicaTransfer }),
-    ...(zones.length === 0 ? {} : { zones }),
-    ...(machines.length === 0 ? {} : { machines })
+    requests: view.storeFigures().admitted,
+    remembered: countRemembered(view),
+    storage: view.partitionFigures().storage,
+    integrity: view.integrityFigures().report(),
+    partitions: {
+      count: map?.partitions.length ?? 0,
+      replicas: replicas.queues.size,
+      masters: [...replicas.queues.all()].filter(({ replica }) => replica.isMaster).length,
+      masterless: control.masterless()
+    },
+    ...control.tolerance(),
+    ...(replicaTransfer && { replicaTransfer })
   }
 }
 
-function coordinatorOf({ cluster, replicas }: NodeView): string | undefined {
-  const master = replicas.get(SYSTEM_PARTITION)?.master
-  return cluster.map === undefined || master === undefined ? undefined : memberById(cluster.map, master)?.name
+/** Counts the requests and the peers for which this node keeps state in memory. */
+export function countRemembered(view: NodeView): NodeCounts {
+  const [store, cluster] = [view.storeFigures(), view.clusterFigures().remembered()]
+  const all = [store, view.partitionFigures(), view.controlFigures(), cluster, view.integrityFigures()]
+  const counts = Object.fromEntries(all.flatMap(({ inFlight }) => Object.entries(inFlight)))
+  return {
+    inFlight: { ...counts, surveyClients: view.surveys.count + view.activity.count },
+    perPeer: { ...cluster.perPeer, ...store.perPeer },
+    peers: cluster.peers
+  }
+}
+
+/** The figures for `/metrics` and Redis' `INFO` that `/status` does not have. */
+export function collectMeasurements(view: NodeView): Measurements {
+  const [store, partitions] = [view.storeFigures(), view.partitionFigures()]
+  const queues = [...store.queues, ...partitions.queues]
+  return { ...store, ...partitions, ...view.clusterFigures(), queues, rates: () => computeRates([store.traffic()]) }
 }

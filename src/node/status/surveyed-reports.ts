@@ -10,11 +10,10 @@ import type {
 import type { SurveyedMember, SurveyedPartition } from '../../ports/index.ts'
 import { betterClaim } from './survey.ts'
 import type { SurveyResults, MasterClaim, SurveyResponse } from './survey.ts'
-import { readBackupAge } from './backup-age.ts'
 import { isCaughtUpLearner } from './cluster-state.ts'
 import { hasFaults } from './integrity-reporter.ts'
 import { readinessReport } from './readiness.ts'
-import { memberReports, partitionReports } from './reports.ts'
+import { partitionReports } from './reports.ts'
 import type { NodeView } from './reports.ts'
 
 /**
@@ -53,21 +52,22 @@ export function surveyResponse(view: NodeView, wantsReported: boolean): SurveyRe
 }
 
 function ownCondition(view: NodeView): NodeCondition {
-  const { options, cluster, commit, peerManager, nowMs } = view
+  const { options, cluster, peerManager, nowMs } = view
+  const [partitions, integrity] = [view.partitionFigures(), view.integrityFigures()]
   const { ready, checks } = readinessReport(view)
   const replicaTransfer = view.transferProgress.report(nowMs)
   const limitErrors = view.ports.recentLimitErrorCount?.() ?? 0
-  const { stalledLocks } = view.transactions
+  const { stalledLocks } = view.storeFigures()
   const leadsMs = [...view.replicas.queues.all()].map(({ aheadMs }) => aheadMs)
   const timeAheadSeconds = Math.round(Math.max(0, ...leadsMs) / 1000)
-  const backup = readBackupAge(view)
-  const faults = view.integrity.faultsWithResyncs()
-  const { intervalMs, ageMs, found, repaired, lostValues, differingBuckets, hasOwnDamage } = view.integrity.report()
+  const backup = partitions.backup()
+  const faults = integrity.faultsWithResyncs()
+  const { intervalMs, ageMs, found, repaired, lostValues, differingBuckets, hasOwnDamage } = integrity.report()
   return {
     version: options.version,
     isReady: ready,
     ...(!ready && checks.every(({ ok, cause }) => ok || cause === 'copying') ? { isNew: true } : {}),
-    ...(view.stopping || view.rebalancer.client.isRequestingExit ? { isStopping: true } : {}),
+    ...(view.stopping || view.controlFigures().isExiting ? { isStopping: true } : {}),
     ...(replicaTransfer === undefined ? {} : { replicaTransfer }),
     ...(hasFaults(faults) ? { faults } : {}),
     ...(limitErrors > 0 ? { limitErrors } : {}),
@@ -76,9 +76,9 @@ function ownCondition(view: NodeView): NodeCondition {
     ...(backup === undefined ? {} : { backup }),
     scrub: { intervalMs, ageMs, found, repaired, lostValues, differingBuckets, hasOwnDamage },
     localHealth: peerManager.membership.localHealth,
-    freeSpace: commit.freeSpace,
+    freeSpace: partitions.storage.freeSpace,
     // A disk that does not know its size has infinitely many free bytes, but the protocol only carries safe integers.
-    freeBytes: Math.min(Math.max(0, Math.floor(commit.freeBytes)), Number.MAX_SAFE_INTEGER),
+    freeBytes: Math.min(Math.max(0, Math.floor(partitions.storage.freeBytes)), Number.MAX_SAFE_INTEGER),
     unreached: (cluster.map?.members ?? []).flatMap(({ id, peer }) =>
       peer !== undefined && peerManager.isUnreached(peer, nowMs) ? [id] : []
     )
@@ -95,30 +95,33 @@ export function surveyedMembers(view: NodeView, { conditions, silent }: SurveyRe
       conditions.has(id) || (peer !== undefined && peerManager.isSeparated(peer, nowMs)) ? [[id, name] as const] : []
     )
   )
-  return memberReports(view).map((report) => {
-    const member = report.memberId === undefined ? undefined : toMemberId(report.memberId)
-    const received = member === undefined ? undefined : conditions.get(member)
-    const condition = received ?? (report.self ? ownCondition(view) : undefined)
-    const isSilent = member !== undefined && silent.has(member)
-    return {
-      ...report,
-      response: condition !== undefined ? 'given' : isSilent ? 'silent' : 'not_queried',
-      version: condition?.version,
-      ready: condition?.isReady,
-      ...(condition?.isNew === true ? { isNew: true } : {}),
-      ...(condition?.replicaTransfer === undefined ? {} : { replicaTransfer: condition.replicaTransfer }),
-      ...(condition?.faults === undefined ? {} : { faults: condition.faults }),
-      ...(condition?.scrub === undefined ? {} : { scrub: condition.scrub }),
-      ...(condition?.limitErrors === undefined ? {} : { limitErrors: condition.limitErrors }),
-      ...(condition?.stalledLocks === undefined ? {} : { stalledLocks: condition.stalledLocks }),
-      ...(condition?.timeAheadSeconds === undefined ? {} : { timeAheadSeconds: condition.timeAheadSeconds }),
-      ...(condition?.backup === undefined ? {} : { backup: condition.backup }),
-      localHealth: condition?.localHealth,
-      freeSpace: condition?.freeSpace,
-      freeBytes: condition?.freeBytes,
-      cannotReach: condition?.unreached.flatMap((other) => running.get(other) ?? []).sort()
-    }
-  })
+  return view
+    .clusterFigures()
+    .members()
+    .map((report) => {
+      const member = report.memberId === undefined ? undefined : toMemberId(report.memberId)
+      const received = member === undefined ? undefined : conditions.get(member)
+      const condition = received ?? (report.self ? ownCondition(view) : undefined)
+      const isSilent = member !== undefined && silent.has(member)
+      return {
+        ...report,
+        response: condition !== undefined ? 'given' : isSilent ? 'silent' : 'not_queried',
+        version: condition?.version,
+        ready: condition?.isReady,
+        ...(condition?.isNew === true ? { isNew: true } : {}),
+        ...(condition?.replicaTransfer === undefined ? {} : { replicaTransfer: condition.replicaTransfer }),
+        ...(condition?.faults === undefined ? {} : { faults: condition.faults }),
+        ...(condition?.scrub === undefined ? {} : { scrub: condition.scrub }),
+        ...(condition?.limitErrors === undefined ? {} : { limitErrors: condition.limitErrors }),
+        ...(condition?.stalledLocks === undefined ? {} : { stalledLocks: condition.stalledLocks }),
+        ...(condition?.timeAheadSeconds === undefined ? {} : { timeAheadSeconds: condition.timeAheadSeconds }),
+        ...(condition?.backup === undefined ? {} : { backup: condition.backup }),
+        localHealth: condition?.localHealth,
+        freeSpace: condition?.freeSpace,
+        freeBytes: condition?.freeBytes,
+        cannotReach: condition?.unreached.flatMap((other) => running.get(other) ?? []).sort()
+      }
+    })
 }
 
 /**

@@ -52,7 +52,8 @@ export class ReplicaTransferProgress {
       this.#mark = ''
       return undefined
     }
-    const mark = [done, this.#node.snapshots.advancedBytes, this.#node.rebalancer.underReplicatedCount].join()
+    const { underReplicatedCount } = this.#node.controlFigures()
+    const mark = [done, this.#node.integrityFigures().snapshotBytes, underReplicatedCount].join()
     if (mark !== this.#mark) this.#advancedMs = nowMs
     this.#mark = mark
     const total = isLeaving ? placed : Math.max(placed, evenShare(map))

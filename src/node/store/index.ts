@@ -3,6 +3,8 @@ import { Prng } from '../../base/index.ts'
 import type { PartitionId, PeerId } from '../../base/index.ts'
 import type { ClusterParts } from '../cluster/index.ts'
 import type { StoreContext } from './context.ts'
+import { storeFigures } from './figures.ts'
+import type { StoreFigures } from './figures.ts'
 import { ExpiryIndexReader } from './operations/expiry/expiry-index-reader.ts'
 import { ExpiryReaper } from './operations/expiry/expiry-reaper.ts'
 import { WatchedKeysRpc } from './operations/expiry/watched-keys.ts'
@@ -53,6 +55,7 @@ export interface StoreParts extends Pick<CallContext, 'gateway' | 'responses' | 
   readonly watches: WatchService
   readonly watchUpdates: WatchUpdateForwarder
   readonly pubsub: PubSub
+  readonly storeFigures: () => StoreFigures
   /** Notified in this order, after membership and the replicas have handled the event. */
   readonly peerListeners: readonly PeerListener[]
   /** The partitions of this node's masters whose requests wait for a long program. */
@@ -98,7 +101,7 @@ export function createStore(
   new ExpiryIndexReader(needs)
   new GarbageCollector(context)
   new ExpiryReaper(needs, new WatchedKeysRpc(needs, calls, watches))
-  return {
+  const parts: StoreParts = {
     context,
     gateway,
     responses,
@@ -111,6 +114,7 @@ export function createStore(
     watches,
     watchUpdates: new WatchUpdateForwarder(needs, calls, ports.onWatchUpdate),
     pubsub,
+    storeFigures: () => storeFigures(parts),
     peerListeners: [gateway, watches, pubsub.links, receivedRequests],
     busyPartitions,
     submit(nowMs) {
@@ -127,4 +131,5 @@ export function createStore(
       responses.deliver(ports, nowMs)
     }
   }
+  return parts
 }

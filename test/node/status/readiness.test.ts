@@ -1,3 +1,4 @@
+import { toPeerId } from '../../../src/base/index.ts'
 import { WRONG_SECRET } from '../../../src/ports/index.ts'
 import { expect, suite } from '../../harness.ts'
 import type { World } from '../../../sim/world/world.ts'
@@ -29,7 +30,7 @@ suite('a node that is isolated from all others', ({ test }) => {
     expect.equal(causes(), [['masters', undefined]])
     driver.input({
       kind: 'dial-failed',
-      target: world.node('b').driver!.status().peer,
+      target: toPeerId(world.node('b').driver!.status().peer),
       reason: WRONG_SECRET,
       refused: false
     })

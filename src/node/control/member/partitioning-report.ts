@@ -1,23 +1,24 @@
-import { runningPlan } from '../../core/cluster-map/index.ts'
-import { PLACED_BY_FILE } from '../../../protocols/cluster/index.ts'
-import type { ClusterMap, MapMember } from '../../../protocols/cluster/index.ts'
-import type { PartitioningReport } from '../../ports/index.ts'
-import { countedMembers, pendingSplitCount, UNTAGGED_COST_TEXT } from '../control/index.ts'
-import type { NodeView } from './reports.ts'
+import { runningPlan } from '../../../core/cluster-map/index.ts'
+import { PLACED_BY_FILE } from '../../../../protocols/cluster/index.ts'
+import type { ClusterMap, MapMember } from '../../../../protocols/cluster/index.ts'
+import type { PartitioningReport } from '../../../ports/index.ts'
+import type { ControlContext } from '../context.ts'
+import { countedMembers, pendingSplitCount } from './pending-split-poller.ts'
+import { UNTAGGED_COST_TEXT } from './untagged-writes.ts'
 
 /** The advice names at most this many members. */
 const NAMED_MAX = 3
 const FIXED = 'the number of partitions is fixed, and too low; "gokeydb scale auto" raises it'
 const UNNAMED = 'only members that master_slaves names get replicas'
 
-/** How the number of partitions is chosen, and when members without data will get some. */
-export function partitioningReport({
-  cluster: { map },
-  health,
-  rebalancer,
-  options,
-  nowMs
-}: NodeView): PartitioningReport {
+/**
+ * How the number of partitions is chosen, and when members without data will get some.
+ * @param inMs when the coordinator will split, if it has told
+ */
+export function partitioningReport(
+  { cluster: { map }, health, options }: ControlContext,
+  inMs: number | 'postponed' | undefined
+): PartitioningReport {
   const report = { auto: map?.hasAutoPartitions === true, pendingSplit: undefined, advice: undefined }
   if (map === undefined || runningPlan(map) !== undefined) return report
   const members = countedMembers(map, health)
@@ -26,7 +27,6 @@ export function partitioningReport({
     return { ...report, advice: `${idle} will get no data: ${map.replicaCount === PLACED_BY_FILE ? UNNAMED : FIXED}` }
   const partitions = pendingSplitCount(map, health)
   if (partitions === undefined) return report
-  const inMs = rebalancer.pendingSplit.splitInMs(nowMs)
   if (inMs === 'postponed')
     return {
       ...report,
