@@ -101,7 +101,7 @@ export function assembleNode(
   const control: ControlParts = createControl(
     { ...lower, ...integrity, ...store },
     rebalancerRandom,
-    (isWanted, done) => status.surveys.request('liveness', turn.nowMs, ({ conditions }) => done(conditions), isWanted)
+    (isWanted, done) => status.surveys.poll(['members'], isWanted, ({ conditions }) => done(conditions))
   )
   const status = createStatus({ ...lower, ...integrity, ...store, ...control }, lifecycle)
   for (const part of [control.rebalancer, status.activity, status.transferProgress, status.integrity]) {

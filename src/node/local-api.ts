@@ -1,4 +1,3 @@
-import { memoize } from '../base/index.ts'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.ts'
 import { recoveryCountOf } from '../core/cluster-map/index.ts'
 import { callMethods, createStoreApi } from '../ports/index.ts'
@@ -30,19 +29,15 @@ import type {
 } from '../ports/index.ts'
 import type { NodeParts } from './assembly.ts'
 import { changeAdmission, changeTokens } from './control/index.ts'
-import type { SurveyResults } from './status/index.ts'
 import { summarizeKeyspace } from './store/index.ts'
 import {
   ClusterStateCache,
   collectMeasurements,
   countRemembered,
-  masterNews,
   partitionReports,
   readinessReport,
   settingsReport,
-  statusReport,
-  surveyedMembers,
-  surveyedPartitions
+  statusReport
 } from './status/index.ts'
 
 type Handlers = {
@@ -69,10 +64,6 @@ export abstract class LocalApi implements NodeApi {
 
   protected abstract readonly parts: NodeParts
   readonly #clusterStates = new ClusterStateCache()
-  readonly #surveyedMembers = memoize((findings: SurveyResults) => surveyedMembers(this.parts.status.view(), findings))
-  readonly #surveyedPartitions = memoize((findings: SurveyResults) =>
-    surveyedPartitions(this.parts.status.view(), findings)
-  )
   readonly store = createStoreApi((call) => {
     this.input({ kind: 'store', call })
   })
@@ -125,31 +116,8 @@ export abstract class LocalApi implements NodeApi {
     scrub: ([run], callback, nowMs) => {
       this.parts.integrity.scrubRuns.request(run, nowMs, callback)
     },
-    surveyMembers: (_request, callback, nowMs) => {
-      this.parts.status.surveys.request('members', nowMs, (findings) => {
-        callback(this.#surveyedMembers(findings))
-      })
-    },
-    surveyPartitions: (_request, callback, nowMs) => {
-      this.parts.status.surveys.request('partitions', nowMs, (findings) => {
-        callback(this.#surveyedPartitions(findings))
-      })
-    },
-    surveyMasters: ([names], callback, nowMs) => {
-      const wanted = new Set(
-        this.parts.cluster.cluster.map?.members.flatMap(({ id, name }) => (names.includes(name) ? id : []))
-      )
-      this.parts.status.surveys.request(
-        'masters',
-        nowMs,
-        (findings) => {
-          callback(masterNews(this.parts.status.view(), findings))
-        },
-        (member) => wanted.has(member)
-      )
-    },
-    activity: (_request, callback, nowMs) => {
-      this.parts.status.activity.request(nowMs, callback)
+    survey: ([request], callback) => {
+      this.parts.status.surveys.request(request, callback)
     },
     namedClients: (_request, callback, nowMs) => {
       this.parts.status.clientSurvey.request(nowMs, callback)

@@ -94,7 +94,7 @@ export interface PartitionState extends GroupState {
   readonly buckets: { readonly first: number; readonly last: number }
 }
 
-/** A partition's master and Raft term, as other members have reported them (`NodeApi.surveyMasters`). */
+/** A partition's master and Raft term, as other members have reported them in a survey. */
 export interface MasterNews {
   readonly id: number
   readonly master: string

@@ -80,6 +80,23 @@ export type MultiGetValue =
   | null
   | undefined
 
+/** The cluster as its members have just described it. A section that the survey did not want is empty. */
+export interface Picture {
+  readonly members: readonly SurveyedMember[]
+  readonly partitions: readonly SurveyedPartition[]
+  readonly masters: readonly MasterNews[]
+  /** The client traffic, at most a second old. Undefined if the node does not belong to a cluster yet. */
+  readonly activity: ActivityReport | undefined
+}
+
+export const EMPTY_PICTURE: Picture = { members: [], partitions: [], masters: [], activity: undefined }
+
+export interface SurveyRequest {
+  readonly sections: ReadonlyArray<keyof Picture>
+  /** The names of the members to query; by default all. `activity` always comes from all. */
+  readonly names?: readonly string[]
+}
+
 export type PlanResponse = { readonly kind: 'plan'; readonly plan: PlanReport } | Failed
 
 export type PlanCallback = (response: PlanResponse) => void
@@ -232,21 +249,18 @@ export const CALLS = {
    * member.
    */
   scrub: call<[run: number | undefined], ScrubResponse>({ permission: 'admin', rejection: failed }),
-  /** Polls the members for their status. Completes within a second, with what is known by then. */
-  surveyMembers: call<[], readonly SurveyedMember[]>({ permission: 'none', rejection: () => [] }),
-  /** Polls the members for the partitions that they are the masters of. Completes like `surveyMembers`. */
-  surveyPartitions: call<[], readonly SurveyedPartition[]>({ permission: 'none', rejection: () => [] }),
-  /** Like `surveyPartitions`, but queries only the named members, and does not wait for those that have failed. */
-  surveyMasters: call<[members: readonly string[]], readonly MasterNews[]>({ permission: 'none', rejection: () => [] }),
   /**
-   * Polls the members for their client traffic. Completes within half a second, with a report that is at most a second
-   * old. Undefined if the node does not belong to a cluster yet.
+   * Polls the members for the wanted sections of the picture. Completes within a second, with what is known by then.
+   * For `masters` alone, it does not wait for members that have failed.
    */
-  activity: call<[], ActivityReport | undefined>({
+  survey: call<[SurveyRequest], Picture>({
     permission: 'none',
-    rejection: () => undefined,
-    redact: (found, isReadable) =>
-      found && { ...found, hotKeys: found.hotKeys.filter(isReadable), slowKeys: found.slowKeys.filter(isReadable) }
+    rejection: () => EMPTY_PICTURE,
+    redact({ activity, ...rest }, isReadable) {
+      if (activity === undefined) return { ...rest, activity }
+      const [hotKeys, slowKeys] = [activity.hotKeys.filter(isReadable), activity.slowKeys.filter(isReadable)]
+      return { ...rest, activity: { ...activity, hotKeys, slowKeys } }
+    }
   }),
   /**
    * Queries the other members for their Redis connections that have a name. Members that stay silent for a second are

@@ -65,11 +65,9 @@ suite('/v1/overview and /v1/health', ({ test }) => {
       }
       node.state = seenFromAfar(1)
       const split = seenFromAfar(2)
-      node.surveyMasters = (_members, callback) => {
+      node.masters = () => {
         node.state = split
-        setImmediate(() => {
-          callback([0, 1].map((id) => ({ id, master: 'n1', term: 1, arriving: [] })))
-        })
+        return [0, 1].map((id) => ({ id, master: 'n1', term: 1, arriving: [] }))
       }
       expect.match((await sendHttp(url, 'GET', '/v1/health')).body, 'Healthy: 3 nodes, 2 partitions')
     }))

@@ -38,7 +38,7 @@ async function overviewAt(
   const state = driver?.clusterState()
   expect.ok(driver && state)
   let news: readonly MasterNews[] | undefined
-  driver.surveyMasters(selectMembersToQuery(heard.complete(state)), (given) => {
+  driver.survey({ sections: ['masters'], names: selectMembersToQuery(heard.complete(state)) }, ({ masters: given }) => {
     news = given
   })
   expect.ok(await world.until(() => news !== undefined, limitMs), 'the survey ends at once')
@@ -177,7 +177,7 @@ suite('the overview of simulated nodes', ({ test }) => {
       const summaries = []
       for (const { name, driver } of world.running()) {
         const members = await callStore<readonly SurveyedMember[]>(world, name, (_, done) =>
-          driver!.surveyMembers(done)
+          driver!.survey({ sections: ['members'] }, ({ members }) => done(members))
         )
         const facts = factsOf(driver!.clusterState(), {
           status: driver!.status(),

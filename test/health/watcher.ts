@@ -9,7 +9,7 @@ export async function checkAt(world: World, name: string, elections = new Electi
   const { driver } = world.node(name)
   expect.ok(driver)
   let members: readonly SurveyedMember[] | undefined
-  driver.surveyMembers((given) => {
+  driver.survey({ sections: ['members'] }, ({ members: given }) => {
     members = given
   })
   expect.ok(await world.until(() => members !== undefined, 2000))

@@ -80,7 +80,7 @@ export class ActivitySurvey {
         deadlineMs: nowMs + ROUND_MS_MAX,
         awaited,
         attempt: (send) => {
-          for (const member of selectMembersToSurvey(this.#node, 'members', map)) {
+          for (const member of selectMembersToSurvey(this.#node)) {
             if (!send(member, {})) continue
             if (!this.#silent.has(member)) awaited.add(member)
             this.#silent.add(member)

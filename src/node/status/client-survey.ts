@@ -29,7 +29,6 @@ export class ClientSurvey {
   readonly #timer: Timer
   #isInFlight = false
 
-  /** @param own lists this node's own Redis connections that have a name (`NodePorts.namedClients`) */
   constructor(node: StatusContext) {
     this.#node = node
     this.#rpc = new BroadcastRpc(node, node.calls, 'clients', {
@@ -56,7 +55,7 @@ export class ClientSurvey {
     const callers = this.#waiting
     this.#waiting = []
     this.#isInFlight = true
-    const awaited = new Set(map && selectMembersToSurvey(this.#node, 'members', map))
+    const awaited = new Set(selectMembersToSurvey(this.#node))
     const bytesMax = Math.min(NAMED_CLIENTS_SIZE_BYTES_MAX, Math.floor(ROUND_BYTES_MAX / awaited.size))
     const replies = new Map<MemberId, readonly NamedClient[]>()
     const end = (): void => {

@@ -3,10 +3,9 @@ import type { MemberId, PartitionId } from '../../base/index.ts'
 import { memberName, preferredZoneOf, rolesOf } from '../../core/cluster-map/index.ts'
 import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocols/cluster/index.ts'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.ts'
-import type { ClusterState, GroupState, MasterNews } from '../../ports/index.ts'
-import type { SurveyResults } from './survey.ts'
+import type { ClusterState, GroupState } from '../../ports/index.ts'
 import { hasData } from '../control/index.ts'
-import type { NodeView } from './reports.ts'
+import type { NodeView } from './context.ts'
 
 const NONE: readonly never[] = []
 
@@ -164,16 +163,4 @@ function groupStates(
       isLocal: own !== undefined && !isLedElsewhere
     }
   }
-}
-
-/** Lists the master and term of each partition, as far as a survey has found them. */
-export function masterNews({ cluster: { map } }: NodeView, findings: SurveyResults): MasterNews[] {
-  if (map === undefined) return []
-  const nameOf = (member: MemberId): string => memberName(map, member)
-  return map.partitions.flatMap(({ id }) => {
-    const claim = findings.claimOf(id)
-    return claim === undefined
-      ? []
-      : { id, master: nameOf(claim.master), term: claim.term, arriving: findings.arriving.get(id)?.map(nameOf) }
-  })
 }

@@ -4,6 +4,8 @@ import type { Environment } from '../environment.ts'
 import type { IntegrityParts } from '../integrity/index.ts'
 import type { PartitionParts } from '../partitions/index.ts'
 import type { StoreParts } from '../store/index.ts'
+import type { MasterlessTimer } from './masterless-timer.ts'
+import type { ReplicaTransferProgress } from './transfer-progress.ts'
 
 /**
  * Status takes its numbers from the subsystems' figures. It needs a few parts besides: to query the members, and to
@@ -19,4 +21,15 @@ export interface StatusContext
     Pick<ControlParts, 'controlFigures'> {
   readonly gateway: Pick<StoreParts['gateway'], 'masterHint'>
   readonly rebalancer: Pick<ControlParts['rebalancer'], 'reports'>
+}
+
+/** The node at one moment: the context, and what status itself keeps track of. */
+export interface NodeView extends StatusContext {
+  readonly transferProgress: ReplicaTransferProgress
+  readonly masterlessTime: MasterlessTimer
+  readonly surveys: { readonly count: number }
+  readonly stopping: boolean
+  readonly failed: string | undefined
+  readonly startedMs: number
+  readonly nowMs: number
 }

@@ -1,25 +1,21 @@
 /** Reports for operators, on this node and on the cluster. */
 import { ActivitySurvey } from './activity-survey.ts'
 import { ClientSurvey } from './client-survey.ts'
-import type { StatusContext } from './context.ts'
+import type { NodeView, StatusContext } from './context.ts'
 import { IntegrityReporter } from './integrity-reporter.ts'
 import { KillService } from './kill-service.ts'
 import { MasterlessTimer } from './masterless-timer.ts'
-import type { NodeView } from './reports.ts'
-import { MemberSurveyor } from './survey.ts'
-import { surveyResponse } from './surveyed-reports.ts'
+import { Surveyor } from './survey.ts'
 import { ReplicaTransferProgress } from './transfer-progress.ts'
 
-export { ClusterStateCache, masterNews } from './cluster-state.ts'
+export { ClusterStateCache } from './cluster-state.ts'
 export { readinessReport } from './readiness.ts'
-export { partitionReports } from './reports.ts'
+export { partitionReports } from './partition-reports.ts'
 export { settingsReport } from './settings-report.ts'
 export { collectMeasurements, countRemembered, statusReport } from './status.ts'
-export type { SurveyResults } from './survey.ts'
-export { surveyedMembers, surveyedPartitions } from './surveyed-reports.ts'
 
 export interface StatusParts {
-  readonly surveys: MemberSurveyor
+  readonly surveys: Surveyor
   readonly activity: ActivitySurvey
   readonly clientSurvey: ClientSurvey
   readonly kills: KillService
@@ -38,9 +34,10 @@ export function createStatus(
   const { turn } = needs
   const startedMs = turn.nowMs
   const view = (): NodeView => ({ ...needs, ...parts, ...lifecycle(), startedMs, nowMs: turn.nowMs })
+  const activity = new ActivitySurvey(needs)
   const parts = {
-    surveys: new MemberSurveyor(needs, { surveyResponse: (wantsReported) => surveyResponse(view(), wantsReported) }),
-    activity: new ActivitySurvey(needs),
+    surveys: new Surveyor(needs, view, activity),
+    activity,
     clientSurvey: new ClientSurvey(needs),
     kills: new KillService(needs),
     transferProgress: new ReplicaTransferProgress(needs),

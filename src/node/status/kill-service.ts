@@ -24,8 +24,7 @@ export class KillService {
   }
 
   request(target: KillTarget, nowMs: number, callback: (report: KillReport) => void): void {
-    const { map } = this.#node.cluster
-    const awaited = new Set(map && selectMembersToSurvey(this.#node, 'members', map))
+    const awaited = new Set(selectMembersToSurvey(this.#node))
     let count = target.filters.length === 0 ? this.#killProgram(target) : 0
     this.#rpc.request(
       {

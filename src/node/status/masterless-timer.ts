@@ -1,6 +1,6 @@
 import { SYSTEM_PARTITION } from '../../base/index.ts'
 import type { Replica } from '../partitions/index.ts'
-import type { NodeView } from './reports.ts'
+import type { NodeView } from './context.ts'
 
 /**
  * Milliseconds between two checks. The check needs no timer of its own, because a turn runs at least once a second

@@ -4,8 +4,8 @@ import { PLACED_BY_FILE } from '../../../protocols/cluster/index.ts'
 import type { PartitionReport, ReadinessCheck, ReadinessReport } from '../../ports/index.ts'
 import { START_AS_NEW_NODE } from '../../ports/index.ts'
 import { absentNames } from '../cluster/index.ts'
-import { partitionReports } from './reports.ts'
-import type { NodeView } from './reports.ts'
+import { partitionReports } from './partition-reports.ts'
+import type { NodeView } from './context.ts'
 
 /**
  * A node is not ready if all partitions have been without a master for more than this many ms. Elections take less

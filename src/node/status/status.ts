@@ -4,7 +4,7 @@ import type { Measurements, NodeCounts, StatusReport } from '../../ports/index.t
 import { KEY_BYTES_MAX, TIMEOUT_MS_MAX, VALUE_BYTES_MAX } from '../../ports/index.ts'
 import { computeRates } from './activity-report.ts'
 import { checkAdmission, readinessReport } from './readiness.ts'
-import type { NodeView } from './reports.ts'
+import type { NodeView } from './context.ts'
 
 /** The state of this node, as `GET /status` returns it. */
 export function statusReport(view: NodeView): StatusReport {
@@ -63,7 +63,7 @@ export function countRemembered(view: NodeView): NodeCounts {
   const all = [store, view.partitionFigures(), view.controlFigures(), cluster, view.integrityFigures()]
   const counts = Object.fromEntries(all.flatMap(({ inFlight }) => Object.entries(inFlight)))
   return {
-    inFlight: { ...counts, surveyClients: view.surveys.count + view.activity.count },
+    inFlight: { ...counts, surveyClients: view.surveys.count },
     perPeer: { ...cluster.perPeer, ...store.perPeer },
     peers: cluster.peers
   }

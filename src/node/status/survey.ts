@@ -1,10 +1,13 @@
 import { Prng } from '../../base/index.ts'
-import type { MemberId, PartitionId, Term } from '../../base/index.ts'
+import type { MemberId } from '../../base/index.ts'
 import { holdersOf } from '../../core/cluster-map/index.ts'
-import type { ClusterMap, MasteredPartition, NodeCondition } from '../../../protocols/cluster/index.ts'
-import type { RpcReply } from '../cluster/index.ts'
+import { EMPTY_PICTURE } from '../../ports/index.ts'
+import type { Picture, SurveyRequest } from '../../ports/index.ts'
 import { BroadcastRpc, createIdGenerator } from '../cluster/index.ts'
-import type { StatusContext } from './context.ts'
+import type { ActivitySurvey } from './activity-survey.ts'
+import type { NodeView, StatusContext } from './context.ts'
+import { SurveyResults } from './survey-results.ts'
+import { masterNews, surveyedMembers, surveyedPartitions, surveyResponse } from './surveyed-reports.ts'
 
 /**
  * How long a survey waits for replies, in ms. This is long enough to connect across the world, and short enough for a
@@ -20,151 +23,101 @@ const RETRY_EVERY_MS = 250
  */
 export const SURVEY_DIALS_MAX = 16
 
-/**
- * The subject of a survey. Callers with the same subject share a running survey. `liveness` is reserved for the
- * coordinator, so that it never joins a survey that a client began earlier.
- */
-export type SurveySubject = 'members' | 'partitions' | 'masters' | 'liveness'
-
-/** A node's response to a survey. */
-export type SurveyResponse = RpcReply<'survey'>
-
-/** Provides this node's response to a survey. `LocalApi` implements it. */
-export interface SurveySource {
-  surveyResponse(wantsReported: boolean): SurveyResponse
-}
-
-/** The statement that a member is the master of a partition in a term. */
-export interface MasterClaim {
-  readonly master: MemberId
-  readonly term: Term
-  /** The master's own report on the partition. Absent if this node learned who the master is from another source. */
-  readonly confirmed?: MasteredPartition
-}
+type Sections = SurveyRequest['sections']
 
 /**
- * The collected responses of a survey. Its size is bounded: one entry per member and one per partition, however much
- * the members send.
+ * Polls the other members when a client wants a picture of the cluster, and serves their queries (`DESIGN.md`, "The
+ * survey"). Nothing is sent or kept while no client waits.
  */
-export class SurveyResults {
-  /** The members that were queried and have not responded. */
-  readonly silent = new Set<MemberId>()
-  readonly conditions = new Map<MemberId, NodeCondition>()
-  /** For each partition that a reply has reported on, the members that are still receiving a replica. */
-  readonly arriving = new Map<PartitionId, readonly MemberId[]>()
-  readonly #claims: Map<PartitionId, MasterClaim | undefined>
-
-  /** @param map the partitions whose masters are recorded. Replies about other partitions are ignored */
-  constructor(map: ClusterMap | undefined) {
-    this.#claims = new Map(map?.partitions.map(({ id }) => [id, undefined]))
-  }
-
-  /**
-   * The partition's master according to the members' replies. If they disagree, the highest term wins. Undefined if no
-   * reply names a master.
-   */
-  claimOf(partition: PartitionId): MasterClaim | undefined {
-    return this.#claims.get(partition)
-  }
-
-  add(member: MemberId, { condition, mastered, reported }: SurveyResponse): void {
-    this.silent.delete(member)
-    this.conditions.set(member, condition)
-    for (const confirmed of mastered)
-      this.#claim(confirmed.partition, { master: member, term: confirmed.term, confirmed })
-    for (const { partition, master, term, arriving = [] } of reported) {
-      this.#claim(partition, { master, term })
-      if (this.#claims.has(partition)) this.arriving.set(partition, arriving)
-    }
-  }
-
-  #claim(partition: PartitionId, claim: MasterClaim): void {
-    if (this.#claims.has(partition)) this.#claims.set(partition, betterClaim(this.#claims.get(partition), claim))
-  }
-}
-
-/**
- * Chooses between two reports of who is a partition's master: the one with the higher term. A term has only one master,
- * so within a term a report that the master itself has confirmed is preferred.
- */
-export function betterClaim(first: MasterClaim | undefined, second: MasterClaim | undefined): MasterClaim | undefined {
-  if (first === undefined || second === undefined) return first ?? second
-  return second.term > first.term || (second.term === first.term && second.confirmed !== undefined) ? second : first
-}
-
-/**
- * Polls the other members for their status when a client wants a report, and serves their queries (`DESIGN.md`,
- * "Reports on the whole cluster"). Nothing is sent or kept while no client waits.
- */
-export class MemberSurveyor {
+export class Surveyor {
   readonly #node: StatusContext
-  readonly #source: SurveySource
+  readonly #view: () => NodeView
+  readonly #activity: ActivitySurvey
   readonly #rpc: BroadcastRpc<'survey'>
-  /** For each running survey, the callbacks that wait for its results. */
-  readonly #running = new Map<SurveySubject, Array<(findings: SurveyResults) => void>>()
+  /** For each request that is being served, the callbacks that wait for its picture. */
+  readonly #running = new Map<string, Array<(part: Partial<Picture>) => void>>()
 
-  constructor(node: StatusContext, source: SurveySource) {
+  constructor(node: StatusContext, view: () => NodeView, activity: ActivitySurvey) {
     this.#node = node
-    this.#source = source
+    this.#view = view
+    this.#activity = activity
     this.#rpc = new BroadcastRpc(node, node.calls, 'survey', {
       from: 'trusted',
       cost: 'own',
       nextId: createIdGenerator(new Prng(`${node.options.seed}/surveys`).uint32()),
       everyMs: RETRY_EVERY_MS,
       startMode: 'at-tick',
-      callback: ({ wantsReported }, _from, reply) => reply(source.surveyResponse(wantsReported))
+      callback: ({ wantsReported }, _from, reply) => reply(surveyResponse(view(), wantsReported))
     })
   }
 
   /** The number of callers that wait for a survey. */
   get count(): number {
-    let count = 0
-    for (const clients of this.#running.values()) count += clients.length
-    return count
+    return this.#running.values().reduce((count, callbacks) => count + callbacks.length, this.#activity.count)
   }
 
   /**
-   * Starts a survey on `subject`, or joins the one that is already running on it. All callers of one survey get the
-   * same results.
+   * Starts a survey, or joins a running one for the same request.
    * @param callback called once, when all members have responded, or after `SURVEY_MS_MAX` at the latest
-   * @param isWanted selects the members that a new survey queries
    */
-  request(
-    subject: SurveySubject,
-    nowMs: number,
-    callback: (findings: SurveyResults) => void,
-    isWanted: (member: MemberId) => boolean = () => true
-  ): void {
-    const { cluster, health } = this.#node
-    const running = this.#running.get(subject)
-    if (running !== undefined) return void running.push(callback)
-    const clients = [callback]
-    this.#running.set(subject, clients)
+  request({ sections, names }: SurveyRequest, callback: (picture: Picture) => void): void {
+    const polled = sections.filter((section) => section !== 'activity')
+    const wantsActivity = sections.includes('activity')
+    let missingCount = Number(wantsActivity) + Number(polled.length > 0)
+    let picture = EMPTY_PICTURE
+    const add = (part: Partial<Picture>): void => {
+      picture = { ...picture, ...part }
+      if (--missingCount === 0) callback(picture)
+    }
+    if (missingCount === 0) callback(picture)
+    // The activity has an RPC of its own, which is paced because clients poll it continuously.
+    if (wantsActivity) this.#activity.request(this.#node.turn.nowMs, (activity) => add({ activity }))
+    if (polled.length > 0) this.#share(polled, names, add)
+  }
+
+  #share(sections: Sections, names: SurveyRequest['names'], callback: (part: Partial<Picture>) => void): void {
+    const key = JSON.stringify([sections, names])
+    const callbacks = this.#running.getOrInsert(key, [])
+    if (callbacks.push(callback) > 1) return
+    const { map } = this.#node.cluster
+    const wanted = names && new Set(map?.members.flatMap(({ id, name }) => (names.includes(name) ? id : [])))
+    const isWanted = (member: MemberId): boolean => wanted?.has(member) ?? true
+    this.poll(sections, isWanted, (findings) => {
+      this.#running.delete(key)
+      const view = this.#view()
+      const part = {
+        members: sections.includes('members') ? surveyedMembers(view, findings) : [],
+        partitions: sections.includes('partitions') ? surveyedPartitions(view, findings) : [],
+        masters: sections.includes('masters') ? masterNews(view, findings) : []
+      }
+      for (const each of callbacks) each(part)
+    })
+  }
+
+  /** Queries the wanted members now. The coordinator calls this directly, so that it never gets earlier replies. */
+  poll(sections: Sections, isWanted: (member: MemberId) => boolean, end: (findings: SurveyResults) => void): void {
+    const { cluster, health, rebalancer, turn } = this.#node
+    const isOnly = (section: Sections[number]): boolean => sections.every((each) => each === section)
     const findings = new SurveyResults(cluster.map)
-    for (const member of cluster.map === undefined
-      ? []
-      : selectMembersToSurvey(this.#node, subject, cluster.map, isWanted))
-      findings.silent.add(member)
+    for (const member of selectMembersToSurvey(this.#node, isWanted, isOnly('partitions'))) findings.silent.add(member)
     this.#rpc.request(
       {
-        deadlineMs: nowMs + SURVEY_MS_MAX,
+        deadlineMs: turn.nowMs + SURVEY_MS_MAX,
         awaited: findings.silent,
-        // A survey of masters does not wait for absent or suspected members, because it is needed most during a
-        // failover.
-        shouldStopWaiting: (member) => subject === 'masters' && (!health.isPresent(member) || health.isSuspect(member)),
+        // The masters are needed most during a failover, so absent or suspected members are not waited for.
+        shouldStopWaiting: (member) => isOnly('masters') && (!health.isPresent(member) || health.isSuspect(member)),
         attempt: (send) => {
-          const lacksReports = subject !== 'members' && !this.#node.rebalancer.reports.isListener
+          const lacksReports = !isOnly('members') && !rebalancer.reports.isListener
           for (const member of findings.silent)
             send(member, { wantsReported: lacksReports && cluster.map?.systemVoters.includes(member) === true })
         },
         take: (member, reply) => findings.add(member, reply),
         end: () => {
-          this.#running.delete(subject)
-          if (cluster.selfMember !== undefined) findings.add(cluster.selfMember, this.#source.surveyResponse(false))
-          for (const client of clients) client(findings)
+          if (cluster.selfMember !== undefined) findings.add(cluster.selfMember, surveyResponse(this.#view(), false))
+          end(findings)
         }
       },
-      nowMs
+      turn.nowMs
     )
   }
 }
@@ -175,10 +128,11 @@ export class MemberSurveyor {
  */
 export function selectMembersToSurvey(
   { cluster, health }: StatusContext,
-  subject: SurveySubject,
-  map: ClusterMap,
-  isWanted: (member: MemberId) => boolean = () => true
+  isWanted: (member: MemberId) => boolean = () => true,
+  dialsOnlyHolders = false
 ): MemberId[] {
+  const { map } = cluster
+  if (map === undefined) return []
   const holders = holdersOf(map)
   let dialCount = 0
   return [...new Set([...holders, ...map.members.map(({ id }) => id)])].filter((member) => {
@@ -190,7 +144,7 @@ export function selectMembersToSurvey(
     // mesh, all members are queried.
     const isFullMesh = health.isConnected(member) !== undefined
     if (isFullMesh) return true
-    if (subject === 'partitions' && !holders.has(member)) return false
+    if (dialsOnlyHolders && !holders.has(member)) return false
     return cluster.isAccepted(peer) || dialCount++ < SURVEY_DIALS_MAX
   })
 }

@@ -1,20 +1,20 @@
 import { toMemberId, toTerm } from '../../base/index.ts'
 import type { MemberId, PartitionId } from '../../base/index.ts'
-import { memberById } from '../../core/cluster-map/index.ts'
+import { memberById, memberName } from '../../core/cluster-map/index.ts'
 import type {
   MapPartition,
   MasteredPartition,
   NodeCondition,
   ReportedMaster
 } from '../../../protocols/cluster/index.ts'
-import type { SurveyedMember, SurveyedPartition } from '../../ports/index.ts'
-import { betterClaim } from './survey.ts'
-import type { SurveyResults, MasterClaim, SurveyResponse } from './survey.ts'
+import type { MasterNews, SurveyedMember, SurveyedPartition } from '../../ports/index.ts'
+import { betterClaim } from './survey-results.ts'
+import type { SurveyResults, MasterClaim, SurveyResponse } from './survey-results.ts'
 import { isCaughtUpLearner } from './cluster-state.ts'
 import { hasFaults } from './integrity-reporter.ts'
 import { readinessReport } from './readiness.ts'
-import { partitionReports } from './reports.ts'
-import type { NodeView } from './reports.ts'
+import { partitionReports } from './partition-reports.ts'
+import type { NodeView } from './context.ts'
 
 /**
  * This node's response to a survey, in which a node queries the other members about their condition and the partitions
@@ -187,4 +187,16 @@ function masterStateOf(
 ): SurveyedPartition['masterState'] {
   if (claim !== undefined) return claim.confirmed === undefined ? 'unconfirmed' : 'confirmed'
   return replicas.every((member) => conditions.has(member)) ? 'none' : 'unknown'
+}
+
+/** Lists the master and term of each partition, as far as a survey has found them. */
+export function masterNews({ cluster: { map } }: NodeView, findings: SurveyResults): MasterNews[] {
+  if (map === undefined) return []
+  const nameOf = (member: MemberId): string => memberName(map, member)
+  return map.partitions.flatMap(({ id }) => {
+    const claim = findings.claimOf(id)
+    return claim === undefined
+      ? []
+      : { id, master: nameOf(claim.master), term: claim.term, arriving: findings.arriving.get(id)?.map(nameOf) }
+  })
 }

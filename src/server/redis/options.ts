@@ -19,7 +19,7 @@ export interface RedisNode extends Pick<
   | 'members'
   | 'map'
   | 'partitions'
-  | 'surveyMembers'
+  | 'survey'
   | 'namedClients'
   | 'kill'
   | 'keyspace'

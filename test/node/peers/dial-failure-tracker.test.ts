@@ -33,7 +33,7 @@ async function cluster(
  */
 async function pairsAt(world: World, at: string): Promise<string> {
   const responses: Array<readonly SurveyedMember[]> = []
-  world.node(at).driver?.surveyMembers((members) => {
+  world.node(at).driver?.survey({ sections: ['members'] }, ({ members }) => {
     responses.push(members)
   })
   expect.ok(await world.until(() => responses.length > 0, 2000))

@@ -1,7 +1,7 @@
 import { toLogIndex, toMemberId, toPartitionId, toRevision, toTerm } from '../../../src/base/index.ts'
-import { betterClaim, SURVEY_DIALS_MAX, SURVEY_MS_MAX } from '../../../src/node/status/survey.ts'
-import type { MasterClaim } from '../../../src/node/status/survey.ts'
-import type { SurveyedMember, SurveyedPartition } from '../../../src/ports/index.ts'
+import { SURVEY_DIALS_MAX, SURVEY_MS_MAX } from '../../../src/node/status/survey.ts'
+import { betterClaim, type MasterClaim } from '../../../src/node/status/survey-results.ts'
+import type { Picture, SurveyedMember, SurveyedPartition, SurveyRequest } from '../../../src/ports/index.ts'
 import { decodeClusterFrame } from '../../../protocols/cluster/index.ts'
 import { describeLeaks } from '../../../sim/run/verify.ts'
 import { namedOrigin } from '../../../sim/world/identities.ts'
@@ -60,9 +60,18 @@ async function awaitResponse<Result>(
 }
 
 const partitionsAt = (world: World, name: string, withinMs = RESPONSE_MS_MAX): Promise<readonly SurveyedPartition[]> =>
-  awaitResponse(world, (callback) => world.node(name).driver?.surveyPartitions(callback), withinMs)
+  awaitResponse(
+    world,
+    (callback) =>
+      world.node(name).driver?.survey({ sections: ['partitions'] }, ({ partitions }) => callback(partitions)),
+    withinMs
+  )
 const membersAt = (world: World, name: string, withinMs = RESPONSE_MS_MAX): Promise<readonly SurveyedMember[]> =>
-  awaitResponse(world, (callback) => world.node(name).driver?.surveyMembers(callback), withinMs)
+  awaitResponse(
+    world,
+    (callback) => world.node(name).driver?.survey({ sections: ['members'] }, ({ members }) => callback(members)),
+    withinMs
+  )
 const mastersIn = (partitions: readonly SurveyedPartition[]): string[] =>
   partitions.map(({ master, masterState }) => `${master ?? '-'} ${masterState}`)
 const confirmed = (world: World): string[] => actualMasters(world).map((name) => `${name} confirmed`)
@@ -215,13 +224,28 @@ suite('a survey of the members', ({ test }) => {
     )
   })
 
+  test('has the wanted sections together, and leaves the others empty', async () => {
+    const world = await startGrownCluster('sections', 'abc', 2)
+    const sizesOf = async (...sections: SurveyRequest['sections']) => {
+      const { members, partitions, masters, activity } = await awaitResponse<Picture>(
+        world,
+        (callback) => world.node('a').driver?.survey({ sections }, callback),
+        RESPONSE_MS_MAX
+      )
+      return [members.length, partitions.length, masters.length, activity?.nodes.length]
+    }
+    expect.equal(await sizesOf('members', 'partitions', 'masters', 'activity'), [3, 2, 2, 3])
+    expect.equal(await sizesOf('activity', 'masters'), [0, 0, 2, 3])
+    expect.equal(await sizesOf(), [0, 0, 0, undefined])
+  })
+
   test('gives all who wait for a silent member the same report, and keeps nothing', async () => {
     const world = await cluster('silent')
     const { driver } = world.node('j1')
     world.pause('f', 1_500_000)
     const reports: Array<readonly SurveyedMember[]> = []
     for (let i = 0; i < 100; i++)
-      driver?.surveyMembers((members) => {
+      driver?.survey({ sections: ['members'] }, ({ members }) => {
         reports.push(members)
       })
     expect.ok(await world.until(() => reports.length > 0, RESPONSE_MS_MAX))

@@ -19,7 +19,7 @@ const measure = (world: World): TransactionMeasurement => world.node('a').driver
 
 async function ratesAt(world: World, name: string): Promise<Rates['crossPartition']> {
   let report: ActivityReport | undefined
-  world.node(name).driver!.activity((given) => (report = given))
+  world.node(name).driver!.survey({ sections: ['activity'] }, ({ activity: given }) => (report = given))
   expect.ok(await world.until(() => report !== undefined, 2000))
   return report?.total.crossPartition
 }

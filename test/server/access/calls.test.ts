@@ -11,17 +11,7 @@ const NAMES = Object.keys(CALLS) as CallName[]
  * The calls that every client may make. They are listed explicitly, so that opening another call to every client is a
  * decision that shows in a review.
  */
-const OPEN = [
-  'plan',
-  'settings',
-  'watchMap',
-  'forwardWatchUpdate',
-  'surveyMembers',
-  'surveyPartitions',
-  'surveyMasters',
-  'activity',
-  'keyspace'
-]
+const OPEN = ['plan', 'settings', 'watchMap', 'forwardWatchUpdate', 'survey', 'keyspace']
 
 /**
  * Calls an API method with only its options argument, since the access checks read no other.

@@ -349,8 +349,8 @@ suite('a pipeline of 128 requests', ({ test }) => {
         '/metrics': 'measurements',
         '/status': 'status',
         '/v1/members': 'members',
-        '/v1/members?verbose': 'surveyMembers',
-        '/v1/partitions': 'surveyPartitions',
+        '/v1/members?verbose': 'survey',
+        '/v1/partitions': 'survey',
         '/v1/cluster/plan': 'plan',
         '/v1/cluster/config': 'settings',
         '/v1/cluster/map': 'map'

@@ -19,8 +19,8 @@ import type {
   ReadinessReport,
   ScrubResponse,
   StatusReport,
-  SurveyedMember,
-  SurveyedPartition
+  Picture,
+  SurveyRequest
 } from '../../../src/ports/index.ts'
 import type { Consistency, WriteOperation } from '../../../protocols/kv/index.ts'
 import { lonePubSub } from '../../node/pubsub/lone-pubsub.ts'
@@ -366,12 +366,6 @@ export class FakeNode implements NodeApi {
     return this.state
   }
 
-  surveyMasters(_members: readonly string[], callback: (news: readonly MasterNews[]) => void): void {
-    setImmediate(() => {
-      callback([])
-    })
-  }
-
   measurements(): ReturnType<NodeApi['measurements']> {
     return undefined
   }
@@ -404,7 +398,7 @@ export class FakeNode implements NodeApi {
     callback({ ownName: 'node1', members: [] })
   }
 
-  activity(callback: (report: ActivityReport) => void): void {
+  #activity(): ActivityReport {
     const rates = {
       readsPerSecond: 2,
       writesPerSecond: 0,
@@ -417,7 +411,7 @@ export class FakeNode implements NodeApi {
       key,
       partition: 0
     }))
-    const report: ActivityReport = {
+    return {
       total: rates,
       nodes: [
         { name: 'node0', rates },
@@ -429,15 +423,16 @@ export class FakeNode implements NodeApi {
       hotPartitions: [{ partition: 0, perSecond: 2 }],
       slowPartitions: [{ partition: 0, meanMs: 0.2, maxMs: 1 }]
     }
-    setImmediate(() => {
-      callback(report)
-    })
   }
 
-  surveyMembers(callback: (members: readonly SurveyedMember[]) => void): void {
+  /** The masters that other members report, at the moment of the query. */
+  masters = (): readonly MasterNews[] => []
+
+  survey({ sections }: SurveyRequest, callback: (picture: Picture) => void): void {
+    const masters = sections.includes('masters') ? this.masters() : []
     setImmediate(() => {
-      callback(
-        this.members().map((member) => ({
+      callback({
+        members: this.members().map((member) => ({
           ...member,
           response: 'given',
           version: '0.1.0',
@@ -445,14 +440,11 @@ export class FakeNode implements NodeApi {
           freeSpace: 'ample',
           freeBytes: undefined,
           cannotReach: []
-        }))
-      )
-    })
-  }
-
-  surveyPartitions(callback: (partitions: readonly SurveyedPartition[]) => void): void {
-    setImmediate(() => {
-      callback(this.partitions().map((partition) => ({ ...partition, masterState: 'unknown' })))
+        })),
+        partitions: this.partitions().map((partition) => ({ ...partition, masterState: 'unknown' })),
+        masters,
+        activity: this.#activity()
+      })
     })
   }
 

@@ -8,7 +8,7 @@ import { startGrownCluster } from '../../node/scaling-world.ts'
 
 async function activityAt(world: World, name: string, withinMs: number): Promise<ActivityReport> {
   let report: ActivityReport | undefined
-  world.node(name).driver?.activity((given) => {
+  world.node(name).driver?.survey({ sections: ['activity'] }, ({ activity: given }) => {
     report = given
   })
   expect.ok(await world.until(() => report !== undefined, withinMs), `there is a report within ${withinMs} ms`)
@@ -81,7 +81,7 @@ suite('the activity of a cluster', ({ test }) => {
     const rpcs = countRpcs(world, 'b')
     await world.run(3000)
     expect.is(rpcs.count, 0)
-    for (let i = 0; i < 300; i++) world.node('a').driver?.activity(() => {})
+    for (let i = 0; i < 300; i++) world.node('a').driver?.survey({ sections: ['activity'] }, () => {})
     await world.run(100)
     expect.equal([responded(await activityAt(world, 'a', 20)), rpcs.count], ['abc', 1])
     rpcs.isOld = true

@@ -129,8 +129,8 @@ export class InterceptingNode implements RedisNode {
   members: NodeApi['members'] = () => this.#driver.members()
   readonly map: NodeApi['map'] = () => this.#driver.map()
   partitions: NodeApi['partitions'] = () => this.#driver.partitions()
-  surveyMembers: NodeApi['surveyMembers'] = (callback) => {
-    this.#driver.surveyMembers(callback)
+  survey: NodeApi['survey'] = (request, callback) => {
+    this.#driver.survey(request, callback)
     this.advance(1)
   }
 

@@ -32,7 +32,7 @@ function pretend(node: InterceptingNode, isReady: boolean, ...others: SurveyedMe
   const members = [member('a'), ...others]
   node.readiness = () => ({ ready: isReady, checks: [], behindCount: 0 })
   node.members = () => members
-  node.surveyMembers = (callback) => callback(members)
+  node.survey = (_request, callback) => callback({ members, partitions: [], masters: [], activity: undefined })
 }
 
 suite('where the clients of a node belong', ({ test }) => {

@@ -14,8 +14,9 @@ export const activityRoutes = [
     responses: { 200: activitySchema },
     handle(exchange) {
       // `exchange.api` leaves out the keys that this client may not read.
-      exchange.api.activity(
-        exchange.awaitResponse((report) => {
+      exchange.api.survey(
+        { sections: ['activity'] },
+        exchange.awaitResponse(({ activity: report }) => {
           if (report === undefined) exchange.fail({ code: 'not_ready', reason: 'it has not found its cluster yet' })
           else exchange.succeedJson(toJson(shown(report)))
         })

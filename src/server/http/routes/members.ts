@@ -1,6 +1,6 @@
 import * as v from 'valibot'
 import { memoize } from '../../../base/index.ts'
-import type { NodeApi, PartitionReport } from '../../../ports/index.ts'
+import type { NodeApi, PartitionReport, Picture } from '../../../ports/index.ts'
 import { memberSchema } from '../../../ports/reports/index.ts'
 import { type Route, respondToChange, changeResponses, changeRoute, s, timeout } from '../declaration/index.ts'
 import { hasQueryFlag } from '../request/form.ts'
@@ -64,9 +64,9 @@ export const memberRoutes: Route[] = [
       if (!hasQueryFlag(exchange.query, 'verbose')) return exchange.report('members', () => membersJson(api.members()))
       // This queries every member for its status, and takes a second if one does not respond.
       exchange.report('surveyed members', () =>
-        new Promise<readonly object[]>((resolve) => {
-          api.surveyMembers(resolve)
-        }).then(membersJson)
+        new Promise<Picture>((resolve) => api.survey({ sections: ['members'] }, resolve)).then(({ members }) =>
+          membersJson(members)
+        )
       )
     }
   },

@@ -223,7 +223,7 @@ class ClusterObserver {
             SURVEY_MS_PER_PARTITION * (state?.partitions.length ?? 0)
           ),
       (done) => {
-        this.#api.surveyMembers((members) => {
+        this.#api.survey({ sections: ['members'] }, ({ members }) => {
           this.members = members
           this.#surveyed = members.map(surveyedFacts)
           this.#surveyedAlive = new Set(aliveIn(state))
@@ -233,7 +233,7 @@ class ClusterObserver {
     )
     if (state !== undefined && this.#informants.length > 0) {
       this.#masters.pollIfOlder(this.#isFailover ? FAILOVER_EVERY_MS / 2 : MASTERS_EVERY_MS, (done) => {
-        this.#api.surveyMasters(this.#informants, (news) => {
+        this.#api.survey({ sections: ['masters'], names: this.#informants }, ({ masters: news }) => {
           const newsJson = JSON.stringify(news)
           if (newsJson === this.#newsJson) return done()
           this.#newsJson = newsJson

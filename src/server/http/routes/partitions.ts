@@ -1,3 +1,4 @@
+import type { Picture } from '../../../ports/index.ts'
 import { partitionSchema } from '../../../ports/reports/index.ts'
 import { memoize } from '../../../base/index.ts'
 import { route, s } from '../declaration/index.ts'
@@ -15,9 +16,9 @@ export const partitionRoutes = [
     handle(exchange) {
       // The node queries the other members for the partitions that they lead.
       exchange.report('partitions', () =>
-        new Promise<readonly object[]>((resolve) => {
-          exchange.api.surveyPartitions(resolve)
-        }).then(partitionsJson)
+        new Promise<Picture>((resolve) => exchange.api.survey({ sections: ['partitions'] }, resolve)).then(
+          ({ partitions }) => partitionsJson(partitions)
+        )
       )
     }
   })

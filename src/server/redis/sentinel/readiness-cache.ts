@@ -1,5 +1,5 @@
 /** Decides which node this node's clients should use (`../DESIGN.md`, "Sentinel"). */
-import type { MemberReport, ReadinessReport, SurveyedMember } from '../../../ports/index.ts'
+import type { MemberReport, Picture, ReadinessReport, SurveyedMember } from '../../../ports/index.ts'
 import type { RedisNode } from '../options.ts'
 
 /**
@@ -113,9 +113,9 @@ export class ReadinessCache {
 
   #refresh(): Survey | undefined {
     if (this.#survey !== undefined || this.#ageMs < FRESH_MS) return this.#survey
-    const ended = new Promise<readonly SurveyedMember[]>((resolve) => {
-      this.#node.surveyMembers(resolve)
-    }).then((members) => {
+    const ended = new Promise<Picture>((resolve) => {
+      this.#node.survey({ sections: ['members'] }, resolve)
+    }).then(({ members }) => {
       this.#last = { members, atMs: performance.now() }
       this.#survey = undefined
     })

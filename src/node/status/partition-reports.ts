@@ -2,24 +2,7 @@ import type { MemberId, PartitionId } from '../../base/index.ts'
 import { memberById } from '../../core/cluster-map/index.ts'
 import type { PartitionReport } from '../../ports/index.ts'
 import { roleOf } from '../partitions/index.ts'
-import type { StatusContext } from './context.ts'
-import type { ReplicaTransferProgress } from './transfer-progress.ts'
-
-/** The components and state of a node from which its status reports are built. */
-export interface NodeView extends StatusContext {
-  readonly transferProgress: ReplicaTransferProgress
-  readonly surveys: { readonly count: number }
-  readonly activity: { readonly count: number }
-  readonly stopping: boolean
-  readonly failed: string | undefined
-  readonly startedMs: number
-  readonly nowMs: number
-  /**
-   * Measures for how long this node has been unable to reach the master of even one partition, in ms. Implemented by
-   * `MasterlessTimer`.
-   */
-  readonly masterlessTime: { measure(view: NodeView): number }
-}
+import type { NodeView } from './context.ts'
 
 /** One report for each partition in the cluster map, based on what this node knows about the partition's replicas. */
 export function partitionReports({ cluster, peerManager, replicas, gateway, rebalancer }: NodeView): PartitionReport[] {
