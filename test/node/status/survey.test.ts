@@ -8,7 +8,7 @@ import { namedOrigin } from '../../../sim/world/identities.ts'
 import { World } from '../../../sim/world/world.ts'
 import type { WorldOptions } from '../../../sim/world/world.ts'
 import { expect, suite } from '../../harness.ts'
-import { actualMasters, waitUntilReady, writeKeys } from '../scaling-world.ts'
+import { actualMasters, startGrownCluster, waitUntilReady, writeKeys } from '../scaling-world.ts'
 
 /**
  * How long a survey (a node's round of requests to the other members) may take, in ms. The margin is for timers, which
