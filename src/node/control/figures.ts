@@ -28,34 +28,40 @@ export type Sources = ControlContext & Pick<ClusterParts, 'peerManager'> & Pick<
 export function controlFigures(node: Sources, rebalancer: Rebalancer): ControlFigures {
   const { cluster, peerManager, health } = node
   const { nowMs } = node.turn
+  const { reports, poller } = rebalancer
   const masters: MastersView = {
     self: cluster.selfMember,
     nowMs,
     map: cluster.map,
     replicas: node.replicas.all,
-    reportOf: (partition) => rebalancer.reports.of(partition),
+    reportOf: (partition) => reports.of(partition),
     isRunning: (member) => peerManager.isRunning(member) && !health.isHanging(member),
     isPresent: (member) => peerManager.isPresent(member)
   }
   return {
     inFlight: rebalancer.inFlight,
-    underReplicatedCount: rebalancer.underReplicatedCount,
-    fileRejection: rebalancer.fileRejection,
+    underReplicatedCount: poller.underReplicatedCount,
+    fileRejection: rebalancer.file.rejection,
     isExiting: rebalancer.client.isRequestingExit,
-    partitioning: () => partitioningReport(node, rebalancer.pendingSplit.splitInMs(nowMs)),
+    partitioning: () => partitioningReport(node, poller.splitInMs(nowMs)),
     masterless: () => masterlessCount(masters),
     tolerance() {
       const { damaged, lost, differing } = node.integrityFigures().faultsWithResyncs()
       const own = new Set([...damaged, ...lost, ...differing])
       const view: ToleranceView = {
         ...masters,
-        reportOf: (partition) => rebalancer.reports.of(partition),
+        reportOf: (partition) => reports.of(partition),
         isFaulty: (partition, member) =>
           member === masters.self ? own.has(partition) : health.faults.has(partition, member),
-        reported: () => rebalancer.reportedTolerance(nowMs),
+        // If masters report to this node, a missing report means the worst. Otherwise only the coordinator knows.
+        reported: () => (reports.isListener ? 0 : poller.read(nowMs)?.tolerance),
         relayedPairs: () => node.relayManager.pairs
       }
-      const { zones, machines } = domainTolerance(view, () => rebalancer.reportedZones(nowMs))
+      const { zones, machines } = domainTolerance(view, () => {
+        if (reports.isListener) return 'all'
+        const { tolerance, neededZones = [], neededMachines = [] } = poller.read(nowMs) ?? {}
+        return tolerance === undefined ? undefined : { neededZones, neededMachines }
+      })
       return {
         failureTolerance: failureTolerance(view),
         ...(zones.length > 0 && { zones }),

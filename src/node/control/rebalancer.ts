@@ -10,23 +10,20 @@ import { MapChangeProposer } from './member/map-change-proposer.ts'
 import { CoordinatorClient } from './member/coordinator-client.ts'
 import { ConfigEditProposer } from './member/config-edit-proposer.ts'
 import { HandoverPoller } from './member/handover-poller.ts'
-import { JoinReadinessPoller } from './member/join-readiness-poller.ts'
+import { CoordinatorPoller } from './member/coordinator-poller.ts'
 import { LivenessChecker } from './member/liveness-checker.ts'
 import type { PollMembers } from './member/liveness-checker.ts'
-import { FailureToleranceCache } from './member/failure-tolerance-cache.ts'
 import { CoordinatorService } from './coordinator/coordinator-service.ts'
 import { Coordinator } from './coordinator/coordinator.ts'
 import { LeaveCanceller } from './member/leave-canceller.ts'
 import { ClusterVersionRaiser } from './coordinator/cluster-version-raiser.ts'
 import { ZoneUpdater } from './member/zone-updater.ts'
-import { PendingSplitPoller } from './member/pending-split-poller.ts'
 import { PlacementReporter } from './master/placement-reporter.ts'
 import { PlacementReconciler } from './master/reconciler.ts'
 import { QuorumRecovery } from './coordinator/recovery.ts'
 import { ReplicaRemovalGuard } from './master/replica-removal-guard.ts'
 import { SettingsService } from './coordinator/settings-service.ts'
 import { StartCountProposer } from './member/start-count-proposer.ts'
-import type { NeededZones } from './coordinator/tolerance.ts'
 import type { RecentWriteCounter } from './member/untagged-writes.ts'
 
 /**
@@ -42,16 +39,14 @@ export class Rebalancer {
   readonly reports: PlacementReporter
   /** Queries the coordinator about the cluster's settings. */
   readonly settings: CoordinatorRpc<'settings'>
-  readonly pendingSplit: PendingSplitPoller
+  readonly poller: CoordinatorPoller
+  readonly file: ConfigEditProposer
   readonly handover: HandoverPoller
   readonly #node: ControlContext
   readonly #coordinator: Coordinator
   readonly #reconciler: PlacementReconciler
   readonly #changes: MapChangeProposer
   readonly #plans: CoordinatorRpc<'plan'>
-  readonly #joinPoller: JoinReadinessPoller
-  readonly #tolerance: FailureToleranceCache
-  readonly #file: ConfigEditProposer
   /** The parts that only need ticks, in the order in which they get them. */
   readonly #periodic: readonly PeriodicPart[]
   /**
@@ -125,57 +120,20 @@ export class Rebalancer {
       }
     })
     this.handover = new HandoverPoller(node, stops)
-    this.#joinPoller = new JoinReadinessPoller(node, this.#plans)
-    this.#tolerance = new FailureToleranceCache(this.#plans)
-    this.#file = new ConfigEditProposer(node, this.settings)
-    this.pendingSplit = new PendingSplitPoller(node, this.#plans, recentWrites)
+    this.file = new ConfigEditProposer(node, this.settings)
+    this.poller = new CoordinatorPoller(node, this.#plans, recentWrites)
     this.client = new CoordinatorClient(node, this.#changes, this.#plans)
     this.#periodic = [
       settingsService,
       clusterVersionRaiser,
       new LeaveCanceller(replicas.system, health, coordinator, log),
       coordinator,
-      this.#file,
+      this.file,
       new StartCountProposer(node, this.settings),
-      this.pendingSplit,
+      this.poller,
       new ZoneUpdater(node, this.#changes),
-      this.#joinPoller,
-      this.handover,
-      this.#tolerance
+      this.handover
     ]
-  }
-
-  /**
-   * The failure tolerance (how many nodes can fail while the data stays available) to assume for a partition if its
-   * master has not reported the state of its replicas to this node. Implements `ToleranceView.reported`.
-   */
-  reportedTolerance(nowMs: number): number | undefined {
-    return this.reports.isListener ? 0 : this.#tolerance.at(nowMs)?.tolerance
-  }
-
-  /**
-   * The zones and machines whose failure is assumed to stop partitions on which this node has no report. If masters
-   * normally report to this node, it assumes the worst: `all`. Otherwise returns the coordinator's result, or undefined
-   * until that arrives.
-   */
-  reportedZones(nowMs: number): NeededZones | undefined {
-    return this.reports.isListener ? 'all' : this.#tolerance.at(nowMs)
-  }
-
-  /**
-   * The number of partitions that lack replicas, as the coordinator last reported it to this joining node. Undefined
-   * before the first response.
-   */
-  get underReplicatedCount(): number | undefined {
-    return this.#joinPoller.missing
-  }
-
-  /**
-   * Why the cluster does not apply an edit of the configuration file that this node started with. Undefined if the
-   * cluster applies the edits, or if the coordinator has not responded yet.
-   */
-  get fileRejection(): string | undefined {
-    return this.#file.rejection
   }
 
   /** Brings the next checks forward, because the map or the content of a partition has changed. */

@@ -1,14 +1,14 @@
 import { SYSTEM_PARTITION, toMemberId, toPartitionId } from '../../../src/base/index.ts'
 import type { KvErrorDetail } from '../../../src/base/index.ts'
 import { hardStateKey } from '../../../src/core/disk-format/index.ts'
-import { FailureToleranceCache } from '../../../src/node/control/member/failure-tolerance-cache.ts'
+import { CoordinatorPoller } from '../../../src/node/control/member/coordinator-poller.ts'
 import { failureTolerance } from '../../../src/node/control/coordinator/tolerance.ts'
 import type { Replica } from '../../../src/node/partitions/replicas/replica/replica.ts'
 import { DiskError } from '../../../src/ports/index.ts'
 import { namedOrigin } from '../../../sim/world/identities.ts'
 import { World } from '../../../sim/world/world.ts'
 import { expect, suite } from '../../harness.ts'
-import { fake } from '../fake-context.ts'
+import { fake, fakeContext } from '../fake-context.ts'
 import { startGrownCluster, mapOn } from '../scaling-world.ts'
 
 suite('the number of nodes that may be lost', ({ test }) => {
@@ -194,16 +194,20 @@ suite('the number of nodes that may be lost', ({ test }) => {
 
   test('is requested again each time it is needed, and old responses expire', () => {
     let requested = 0
-    const reported = new FailureToleranceCache(
+    const turn = { nowMs: 0 }
+    const reported = new CoordinatorPoller(
+      fakeContext({ turn, cluster: { record: { now: { isJoining: false } } } }),
       fake({
         request: (_partitionCount, _timeoutMs, _nowMs, callback) => {
           requested++
           callback(requested === 3 ? undefined : { plan: undefined as never, tolerance: requested })
         }
-      })
+      }),
+      fake({})
     )
     const at = (nowMs: number): number | undefined => {
-      const known = reported.at(nowMs)?.tolerance
+      turn.nowMs = nowMs
+      const known = reported.read(nowMs)?.tolerance
       reported.tick(nowMs)
       return known
     }

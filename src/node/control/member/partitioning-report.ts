@@ -3,7 +3,7 @@ import { PLACED_BY_FILE } from '../../../../protocols/cluster/index.ts'
 import type { ClusterMap, MapMember } from '../../../../protocols/cluster/index.ts'
 import type { PartitioningReport } from '../../../ports/index.ts'
 import type { ControlContext } from '../context.ts'
-import { countedMembers, pendingSplitCount } from './pending-split-poller.ts'
+import { countedMembers, pendingSplitCount } from './coordinator-poller.ts'
 import { UNTAGGED_COST_TEXT } from './untagged-writes.ts'
 
 /** The advice names at most this many members. */
