@@ -10,41 +10,28 @@ export const TRANSFER_IDLE_MS_MAX = 60_000
 /** This many recent `LIMIT` errors in the cluster count as repeated. */
 export const REPEATED_LIMIT_ERRORS = 3
 
+type Steady = 'http' | 'redisCluster' | 'multiaddrs' | 'faults' | 'stalledLocks' | 'timeAheadSeconds' | 'isNew'
+
 /** A member's own status report, without figures that change constantly. */
-export interface SurveyedFacts extends Pick<
-  SurveyedMember,
-  'name' | 'response' | 'version' | 'ready' | 'freeSpace' | 'cannotReach'
-> {
-  /** The addresses that the member advertises to clients, and to other nodes. */
-  readonly addresses?: Pick<SurveyedMember, 'http' | 'multiaddrs'> & { readonly redisCluster?: string | undefined }
-  readonly faults?: SurveyedMember['faults']
-  /** The status of the member's scrubs. The age of the last scrub has a resolution of one minute. */
+export interface SurveyedFacts
+  extends
+    Pick<SurveyedMember, 'name' | 'response' | 'version' | 'ready' | 'freeSpace' | 'cannotReach'>,
+    Partial<Pick<SurveyedMember, Steady>> {
+  /** The age of the last scrub has a resolution of one minute. */
   readonly scrub?: SurveyedMember['scrub']
   /** The member's recent `LIMIT` errors, up to `REPEATED_LIMIT_ERRORS`. */
   readonly limitErrors?: number | undefined
-  readonly stalledLocks?: SurveyedMember['stalledLocks']
-  readonly timeAheadSeconds?: number | undefined
   /** Undefined if the member has no record of a continuous backup. */
   readonly isBackupOverdue?: boolean | undefined
-  readonly isNew?: boolean | undefined
   readonly replicaTransfer?: { readonly done: number; readonly total: number; readonly isIdle: boolean } | undefined
 }
 
 export function surveyedFacts(member: SurveyedMember): SurveyedFacts {
-  const { name, response, version, ready, freeSpace, cannotReach, isNew, replicaTransfer, faults, scrub } = member
+  const { sinceMs: _since, rttMs: _rtt, freeBytes: _free, localHealth: _load, backup, ...steady } = member
+  const { scrub, replicaTransfer } = member
   return {
-    name,
-    response,
-    version,
-    ready,
-    freeSpace,
-    cannotReach,
-    isNew,
-    faults,
-    addresses: { http: member.http, redisCluster: member.redisCluster, multiaddrs: member.multiaddrs },
-    stalledLocks: member.stalledLocks,
-    timeAheadSeconds: member.timeAheadSeconds,
-    isBackupOverdue: member.backup && isBackupOverdue(member.backup),
+    ...steady,
+    isBackupOverdue: backup && isBackupOverdue(backup),
     limitErrors: member.limitErrors && Math.min(member.limitErrors, REPEATED_LIMIT_ERRORS),
     scrub: scrub && { ...scrub, ageMs: scrub.ageMs - (scrub.ageMs % 60_000) },
     replicaTransfer: replicaTransfer && {

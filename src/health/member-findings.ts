@@ -167,12 +167,12 @@ export function* addressFindings({ surveyed }: Facts, { members }: ClusterState)
   const running = new Set(members.filter((member) => member.running).map(({ name }) => name))
   const responding = surveyed.filter(({ name, response }) => response === 'given' && running.has(name))
   for (const { field, code, clients, flag } of ADVERTISED) {
-    const advertised = responding.flatMap(({ name, addresses }) => {
-      const url = addresses?.[field]?.toLowerCase() ?? ''
+    const advertised = responding.flatMap(({ name, multiaddrs = [], [field]: given = '' }) => {
+      const url = given.toLowerCase()
       // Each machine has a loopback address of its own. The hosts of a member's multiaddrs identify its machine.
-      const hosts = LOOPBACK_URL.test(url) ? addresses?.multiaddrs.map((each) => each.split('/')[2] ?? '') : []
+      const hosts = LOOPBACK_URL.test(url) ? multiaddrs.map((each) => each.split('/')[2] ?? '') : []
       const address = url.replace(/^\w+:\/\//, '')
-      return url === '' ? [] : { name, address, place: [address, ...new Set(hosts?.sort())].join() }
+      return url === '' ? [] : { name, address, place: [address, ...new Set(hosts.sort())].join() }
     })
     const shared = [...Map.groupBy(advertised, ({ place }) => place).values()].filter((group) => group.length > 1)
     if (shared.length === 0) continue

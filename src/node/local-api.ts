@@ -29,6 +29,7 @@ import type {
 } from '../ports/index.ts'
 import type { NodeParts } from './assembly.ts'
 import { changeAdmission, changeTokens } from './control/index.ts'
+import type { Rebalancer } from './control/index.ts'
 import { summarizeKeyspace } from './store/index.ts'
 import {
   ClusterStateCache,
@@ -69,37 +70,20 @@ export abstract class LocalApi implements NodeApi {
   })
 
   readonly #handlers: Handlers = {
-    changeMember: ([name, change, options], callback, nowMs) => {
-      this.parts.control.rebalancer.client.changeMember(name, change, options, nowMs, callback)
-    },
-    recover: ([lost, options], callback, nowMs) => {
-      this.parts.control.rebalancer.client.recover(lost, options, nowMs, callback)
-    },
-    plan: ([options], callback, nowMs) => {
-      this.parts.control.rebalancer.client.plan(options.partitions, options, nowMs, callback)
-    },
-    scale: ([partitions, options], callback, nowMs) => {
-      this.parts.control.rebalancer.client.scale(partitions, options, nowMs, callback)
-    },
-    cancelPlan: ([options], callback, nowMs) => {
-      this.parts.control.rebalancer.client.cancelPlan(options, nowMs, callback)
-    },
-    changeTokens: ([change, options], callback) => {
-      changeTokens(this.parts.control.changeParts, change, options, callback)
-    },
+    changeMember: (request, callback, nowMs) => this.#client.changeMember(...request, nowMs, callback),
+    recover: (request, callback, nowMs) => this.#client.recover(...request, nowMs, callback),
+    plan: ([options], callback, nowMs) => this.#client.plan(options.partitions, options, nowMs, callback),
+    scale: (request, callback, nowMs) => this.#client.scale(...request, nowMs, callback),
+    cancelPlan: (request, callback, nowMs) => this.#client.cancelPlan(...request, nowMs, callback),
+    changeTokens: (request, callback) => changeTokens(this.parts.control.changeParts, ...request, callback),
     changeAdmission: ([change, options], callback) => {
       const peers = { self: this.parts.status.view().options.peer, known: this }
       changeAdmission(this.parts.control.changeParts, peers, change, options, callback)
     },
-    keyspace: ([options], callback) => {
-      summarizeKeyspace(this.parts.store.context, options, callback)
-    },
-    changeScripts: ([change, options], callback) => {
-      this.parts.control.scriptReplicator.change(change, options, callback)
-    },
-    refreshScripts: (_request, callback) => {
-      this.parts.control.scriptReplicator.refresh(() => callback(undefined))
-    },
+    keyspace: ([options], callback) => summarizeKeyspace(this.parts.store.context, options, callback),
+    changeScripts: ([change, options], callback) =>
+      this.parts.control.scriptReplicator.change(change, options, callback),
+    refreshScripts: (_request, callback) => this.parts.control.scriptReplicator.refresh(() => callback(undefined)),
     settings: ([{ timeoutMs }], callback, nowMs) => {
       const { cluster } = this.parts.cluster
       if (cluster.map === undefined) callback(undefined)
@@ -110,21 +94,15 @@ export abstract class LocalApi implements NodeApi {
     },
     watchMap: ([{ after, timeoutMs }], callback, nowMs) =>
       this.parts.cluster.mapWatches.watch(after, timeoutMs, nowMs, callback),
-    forwardWatchUpdate: ([to, body], callback) => {
-      callback(this.parts.store.watchUpdates.forward(to, body))
-    },
-    scrub: ([run], callback, nowMs) => {
-      this.parts.integrity.scrubRuns.request(run, nowMs, callback)
-    },
-    survey: ([request], callback) => {
-      this.parts.status.surveys.request(request, callback)
-    },
-    namedClients: (_request, callback, nowMs) => {
-      this.parts.status.clientSurvey.request(nowMs, callback)
-    },
-    kill: ([target], callback, nowMs) => {
-      this.parts.status.kills.request(target, nowMs, callback)
-    }
+    forwardWatchUpdate: ([to, body], callback) => callback(this.parts.store.watchUpdates.forward(to, body)),
+    scrub: ([run], callback, nowMs) => this.parts.integrity.scrubRuns.request(run, nowMs, callback),
+    survey: ([request], callback) => this.parts.status.surveys.request(request, callback),
+    namedClients: (_request, callback, nowMs) => this.parts.status.clientSurvey.request(nowMs, callback),
+    kill: ([target], callback, nowMs) => this.parts.status.kills.request(target, nowMs, callback)
+  }
+
+  get #client(): Rebalancer['client'] {
+    return this.parts.control.rebalancer.client
   }
 
   /** Queues an input and schedules a turn. */

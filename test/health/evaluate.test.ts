@@ -45,7 +45,11 @@ const scrubbed = (ageDays: number, intervalDays: number, hasOwnDamage = false): 
     }
   })
 const advertising = (name: string, http: string, host = '10.0.0.1', redisCluster?: string): Facts['surveyed'][number] =>
-  told(name, { addresses: { http, redisCluster, multiaddrs: [`/ip4/${host}/tcp/908${name.at(-1)}`] } })
+  told(name, {
+    http,
+    ...(redisCluster !== undefined && { redisCluster }),
+    multiaddrs: [`/ip4/${host}/tcp/908${name.at(-1)}`]
+  })
 const surveyed = (...members: Facts['surveyed']): Facts => factsOf(seven, { surveyed: members })
 const relayedBy = (...possibleRelays: string[]): Facts =>
   factsOf({ ...seven, relayed: [{ members: ['n0', 'n1'], through: 'n2', possibleRelays }] })

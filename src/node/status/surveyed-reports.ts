@@ -85,6 +85,16 @@ function ownCondition(view: NodeView): NodeCondition {
   }
 }
 
+/** The fields of a member that has not responded. JSON has them as null. */
+const UNTOLD = {
+  version: undefined,
+  ready: undefined,
+  localHealth: undefined,
+  freeSpace: undefined,
+  freeBytes: undefined,
+  cannotReach: undefined
+}
+
 /** The status of each member as this node sees it, extended with what the member reported about itself in a survey. */
 export function surveyedMembers(view: NodeView, { conditions, silent }: SurveyResults): SurveyedMember[] {
   const { cluster, peerManager, nowMs } = view
@@ -102,25 +112,11 @@ export function surveyedMembers(view: NodeView, { conditions, silent }: SurveyRe
       const member = report.memberId === undefined ? undefined : toMemberId(report.memberId)
       const received = member === undefined ? undefined : conditions.get(member)
       const condition = received ?? (report.self ? ownCondition(view) : undefined)
-      const isSilent = member !== undefined && silent.has(member)
-      return {
-        ...report,
-        response: condition !== undefined ? 'given' : isSilent ? 'silent' : 'not_queried',
-        version: condition?.version,
-        ready: condition?.isReady,
-        ...(condition?.isNew === true ? { isNew: true } : {}),
-        ...(condition?.replicaTransfer === undefined ? {} : { replicaTransfer: condition.replicaTransfer }),
-        ...(condition?.faults === undefined ? {} : { faults: condition.faults }),
-        ...(condition?.scrub === undefined ? {} : { scrub: condition.scrub }),
-        ...(condition?.limitErrors === undefined ? {} : { limitErrors: condition.limitErrors }),
-        ...(condition?.stalledLocks === undefined ? {} : { stalledLocks: condition.stalledLocks }),
-        ...(condition?.timeAheadSeconds === undefined ? {} : { timeAheadSeconds: condition.timeAheadSeconds }),
-        ...(condition?.backup === undefined ? {} : { backup: condition.backup }),
-        localHealth: condition?.localHealth,
-        freeSpace: condition?.freeSpace,
-        freeBytes: condition?.freeBytes,
-        cannotReach: condition?.unreached.flatMap((other) => running.get(other) ?? []).sort()
-      }
+      if (condition === undefined)
+        return { ...report, response: member !== undefined && silent.has(member) ? 'silent' : 'not_queried', ...UNTOLD }
+      const { isReady, isStopping: _isStopping, unreached, ...told } = condition
+      const cannotReach = unreached.flatMap((other) => running.get(other) ?? []).sort()
+      return { ...report, response: 'given', ...UNTOLD, ...told, ready: isReady, cannotReach }
     })
 }
 
