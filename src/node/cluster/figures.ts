@@ -1,9 +1,11 @@
 import { runningPlan } from '../../core/cluster-map/index.ts'
 import type { ClusterMap } from '../../../protocols/cluster/index.ts'
 import type { ClusterState, GossipMeasurement, Measurements, MemberReport, NodeCounts } from '../../ports/index.ts'
-import type { Environment } from '../environment.ts'
-import type { ClusterParts } from './index.ts'
+import type { EarlyFrameBuffer } from './connections/early-frame-buffer.ts'
 import { memberReports, memberStates, relayedLinks } from './member-reports.ts'
+import type { MemberSources } from './member-reports.ts'
+import type { DuplicateClusterDetector } from './peers/duplicate-cluster-detector.ts'
+import type { FitnessMonitor } from './peers/fitness-monitor.ts'
 
 /** What a node knows of the other nodes. */
 export interface ClusterFigures extends Pick<Measurements, 'isFit' | 'isScaling' | 'gossip'> {
@@ -14,7 +16,11 @@ export interface ClusterFigures extends Pick<Measurements, 'isFit' | 'isScaling'
   state(map: ClusterMap): Pick<ClusterState, 'members' | 'relayed' | 'otherClusters' | 'withoutReplicas'>
 }
 
-export type Parts = Environment & Omit<ClusterParts, 'clusterFigures'>
+interface Parts extends MemberSources, Readonly<Record<'early' | 'heldFrames', EarlyFrameBuffer>> {
+  readonly fitnessMonitor: FitnessMonitor
+  readonly duplicateClusters: DuplicateClusterDetector
+  readonly mapWatches: { readonly watcherCount: number }
+}
 
 export function clusterFigures(parts: Parts): ClusterFigures {
   const { options, cluster, duplicateClusters } = parts

@@ -5,10 +5,23 @@ import { findGroups } from '../../core/placement/index.ts'
 import type { ClusterMap, MapMember } from '../../../protocols/cluster/index.ts'
 import { relayedOf } from '../../ports/index.ts'
 import type { MemberReport, MemberState, RelayedLink } from '../../ports/index.ts'
-import type { Parts } from './figures.ts'
+import type { Environment } from '../environment.ts'
+import type { ClusterTime } from './cluster-time.ts'
+import type { Cluster } from './cluster.ts'
+import type { MemberHealth } from './peers/member-health.ts'
+import type { PeerManager } from './peers/peer-manager.ts'
+import type { RelayManager } from './peers/relay-manager.ts'
+
+export interface MemberSources extends Environment {
+  readonly time: ClusterTime
+  readonly cluster: Cluster
+  readonly peerManager: PeerManager
+  readonly health: MemberHealth
+  readonly relayManager: RelayManager
+}
 
 /** The pairs of running members that have no direct route to each other, by name. */
-export function relayedLinks({ cluster: { map }, relayManager }: Parts): RelayedLink[] {
+export function relayedLinks({ cluster: { map }, relayManager }: MemberSources): RelayedLink[] {
   const nameOf = (member: MemberId): string => memberName(map, member)
   return relayManager.pairs.map(({ members: [one, other], relay, possibleRelays }) => ({
     members: [nameOf(one), nameOf(other)],
@@ -28,7 +41,7 @@ const groupsIn = memoize((map: ClusterMap): ReadonlyMap<MemberId | undefined, { 
  * Reports about all members in the cluster map, all other peers known to the membership protocol, and the connected
  * members without replicas: this node first, then the rest by name.
  */
-export function memberReports(parts: Parts): MemberReport[] {
+export function memberReports(parts: MemberSources): MemberReport[] {
   const { options, cluster, peerManager, turn } = parts
   const { map } = cluster
   const links = relayedLinks(parts)
@@ -89,7 +102,7 @@ export function memberReports(parts: Parts): MemberReport[] {
 }
 
 export function memberStates(
-  { options, cluster, peerManager, health, time, turn: { nowMs } }: Parts,
+  { options, cluster, peerManager, health, time, turn: { nowMs } }: MemberSources,
   map: ClusterMap
 ): MemberState[] {
   const records = new Map(peerManager.membership.members().map(({ record }) => [record.peer, record]))

@@ -6,7 +6,9 @@ import type { ReplicaFaults } from '../../../protocols/cluster/index.ts'
 import type { IntegrityReport, ScrubHealth } from '../../ports/index.ts'
 import type { RecordName } from '../partitions/index.ts'
 import type { RepairContext } from './context.ts'
-import type { IntegrityParts } from './index.ts'
+import type { RecordRepairer } from './repair/record-repairer.ts'
+import type { Scrubber } from './scrub/scrubber.ts'
+import type { SnapshotReceiver } from './snapshots/snapshot-receiver.ts'
 
 /** What the scrubber and `RecordRepairer` know about this node's replicas. */
 export interface IntegrityFigures {
@@ -23,7 +25,11 @@ export interface IntegrityFigures {
   faultsWithResyncs(): ReplicaFaults
 }
 
-type Parts = RepairContext & Pick<IntegrityParts, 'repairs' | 'scrubber' | 'snapshots'>
+interface Parts extends RepairContext {
+  readonly repairs: RecordRepairer
+  readonly scrubber: Scrubber
+  readonly snapshots: SnapshotReceiver
+}
 
 const NO_MARKS = { damagedBuckets: [], differingBuckets: [] }
 

@@ -18,8 +18,8 @@ const ROUND_BYTES_MAX = 4 * 1024 * 1024
 type ClientsCallback = (report: NamedClientsReport) => void
 
 /**
- * Queries the other members for their Redis connections that have a name, and serves their queries (`DESIGN.md`, "Named
- * clients").
+ * Queries the other members for their Redis connections that have a name, and serves their queries (`DESIGN.md`, "The
+ * survey").
  */
 export class ClientSurvey {
   readonly #node: StatusContext

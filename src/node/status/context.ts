@@ -1,11 +1,10 @@
+import type { ReplicaTransfer } from '../../../protocols/cluster/index.ts'
 import type { ClusterParts } from '../cluster/index.ts'
 import type { ControlParts } from '../control/index.ts'
 import type { Environment } from '../environment.ts'
 import type { IntegrityParts } from '../integrity/index.ts'
 import type { PartitionParts } from '../partitions/index.ts'
 import type { StoreParts } from '../store/index.ts'
-import type { MasterlessTimer } from './masterless-timer.ts'
-import type { ReplicaTransferProgress } from './transfer-progress.ts'
 
 /**
  * Status takes its numbers from the subsystems' figures. It needs a few parts besides: to query the members, and to
@@ -25,8 +24,8 @@ export interface StatusContext
 
 /** The node at one moment: the context, and what status itself keeps track of. */
 export interface NodeView extends StatusContext {
-  readonly transferProgress: ReplicaTransferProgress
-  readonly masterlessTime: MasterlessTimer
+  readonly transferProgress: { report(nowMs: number): ReplicaTransfer | undefined }
+  readonly masterlessTime: { measure(view: NodeView): number }
   readonly surveys: { readonly count: number }
   readonly stopping: boolean
   readonly failed: string | undefined

@@ -1,7 +1,13 @@
 import type { PartitionId } from '../../base/index.ts'
 import type { ClusterMap, NodeActivity } from '../../../protocols/cluster/index.ts'
 import type { Measurements, NodeCounts, StatusReport } from '../../ports/index.ts'
-import type { StoreParts } from './index.ts'
+import type { CallContext } from './operations/bucket-requests.ts'
+import type { QueryExecutor } from './operations/query-executor.ts'
+import type { StoreCallDispatcher } from './operations/store-call-dispatcher.ts'
+import type { PubSub } from './pubsub/pubsub.ts'
+import type { PeerRequestHandler } from './requests/peer-request-handler.ts'
+import type { TransactionService } from './transactions/transaction-service.ts'
+import type { WatchService } from './watches/watch-service.ts'
 
 /** What the node does for its clients. */
 export interface StoreFigures
@@ -19,7 +25,17 @@ export interface StoreFigures
   activity(map: ClusterMap): NodeActivity
 }
 
-export function storeFigures(parts: StoreParts): StoreFigures {
+export interface MeasuredParts extends Pick<CallContext, 'gateway' | 'meter'> {
+  readonly context: CallContext
+  readonly storeCalls: StoreCallDispatcher
+  readonly receivedRequests: PeerRequestHandler
+  readonly queries: QueryExecutor
+  readonly transactions: TransactionService
+  readonly watches: WatchService
+  readonly pubsub: PubSub
+}
+
+export function storeFigures(parts: MeasuredParts): StoreFigures {
   const { gateway, meter, transactions, pubsub, receivedRequests: received } = parts
   const {
     options: { tuning },

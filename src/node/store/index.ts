@@ -4,7 +4,7 @@ import type { PartitionId, PeerId } from '../../base/index.ts'
 import type { ClusterParts } from '../cluster/index.ts'
 import type { StoreContext } from './context.ts'
 import { storeFigures } from './figures.ts'
-import type { StoreFigures } from './figures.ts'
+import type { MeasuredParts, StoreFigures } from './figures.ts'
 import { ExpiryIndexReader } from './operations/expiry/expiry-index-reader.ts'
 import { ExpiryReaper } from './operations/expiry/expiry-reaper.ts'
 import { WatchedKeysRpc } from './operations/expiry/watched-keys.ts'
@@ -45,16 +45,9 @@ interface PeerListener {
   onDialFailed?(peer: PeerId): void
 }
 
-export interface StoreParts extends Pick<CallContext, 'gateway' | 'responses' | 'meter'> {
-  readonly context: CallContext
-  readonly storeCalls: StoreCallDispatcher
+export interface StoreParts extends MeasuredParts, Pick<CallContext, 'responses'> {
   readonly exportCalls: ExportCallHandler
-  readonly receivedRequests: PeerRequestHandler
-  readonly queries: QueryExecutor
-  readonly transactions: TransactionService
-  readonly watches: WatchService
   readonly watchUpdates: WatchUpdateForwarder
-  readonly pubsub: PubSub
   readonly storeFigures: () => StoreFigures
   /** Notified in this order, after membership and the replicas have handled the event. */
   readonly peerListeners: readonly PeerListener[]
