@@ -4,7 +4,6 @@ import { holdersOf } from '../../core/cluster-map/index.ts'
 import { EMPTY_PICTURE } from '../../ports/index.ts'
 import type { Picture, SurveyRequest } from '../../ports/index.ts'
 import { BroadcastRpc, createIdGenerator } from '../cluster/index.ts'
-import type { ActivitySurvey } from './activity-survey.ts'
 import type { NodeView, StatusContext } from './context.ts'
 import { SurveyResults } from './survey-results.ts'
 import { masterNews, surveyedMembers, surveyedPartitions, surveyResponse } from './surveyed-reports.ts'
@@ -25,6 +24,11 @@ export const SURVEY_DIALS_MAX = 16
 
 type Sections = SurveyRequest['sections']
 
+interface ActivitySource {
+  readonly count: number
+  request(nowMs: number, callback: (activity: Picture['activity']) => void): void
+}
+
 /**
  * Polls the other members when a client wants a picture of the cluster, and serves their queries (`DESIGN.md`, "The
  * survey"). Nothing is sent or kept while no client waits.
@@ -32,12 +36,12 @@ type Sections = SurveyRequest['sections']
 export class Surveyor {
   readonly #node: StatusContext
   readonly #view: () => NodeView
-  readonly #activity: ActivitySurvey
+  readonly #activity: ActivitySource
   readonly #rpc: BroadcastRpc<'survey'>
   /** For each request that is being served, the callbacks that wait for its picture. */
   readonly #running = new Map<string, Array<(part: Partial<Picture>) => void>>()
 
-  constructor(node: StatusContext, view: () => NodeView, activity: ActivitySurvey) {
+  constructor(node: StatusContext, view: () => NodeView, activity: ActivitySource) {
     this.#node = node
     this.#view = view
     this.#activity = activity
