@@ -105,7 +105,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     'rest',
     15,
     `${acceptance('package/main')} --older`,
-    'the packed archive on Node.js 26.0 and npm 11, installed globally'
+    'the packed archive on Node.js 26.15.1 and npm 11, installed globally'
   ),
   'ui-long': row('rest', 15, `${acceptance('ui/main')} --long`, 'the slower tests of the web UI (needs chromium)'),
   'many-seeds': row('rest', 90, simulate('--fresh 1820', 1500), 'thousands of fresh seeds'),

@@ -22,7 +22,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: '26'
+          node-version: '^26.15.1'
       - name: Check that the tag names the package's version
         run: |
           version=$(node -p "require('./package.json').version")

@@ -42,7 +42,7 @@ async function errorsOf(
   if (command.kind !== 'doctor') throw new Error(JSON.stringify(command))
   const { text, code } = await runDoctor(command, {
     ...real,
-    runtimeVersion: '26.0.0',
+    runtimeVersion: '26.15.1',
     descriptorsMax: 65_536,
     containerBytes: Infinity,
     ...machine
@@ -71,7 +71,7 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
 
   test('rejects a Node.js that is too old', async () => {
     const on = (runtimeVersion: string): Promise<string> => errorsOf(ANY_PORTS, { ...withDisk({}), runtimeVersion })
-    expect.equal([await on('25.9.0'), await on('26.0.0')], ['critical runtime_old', ''])
+    expect.equal([await on('26.10.0'), await on('26.15.1')], ['critical runtime_old', ''])
   })
 
   test('reports every error in the configuration', async () => {

@@ -1,4 +1,4 @@
-import { messageOf, NODE_JS_MIN } from '../../base/index.ts'
+import { isSupportedNodeJs, messageOf, NODE_JS_MIN } from '../../base/index.ts'
 import { dialableIp, parseConfig } from '../../config/index.ts'
 import { endpointText, findResponsiveNode, ONE_NODE_FLAGS, readNodes, readUrls } from '../requests/addresses.ts'
 import type { Endpoint } from '../requests/addresses.ts'
@@ -92,7 +92,7 @@ export async function runDoctor(
 function runtimeDiagnosis({ version, runtimeVersion }: Machine): Diagnosis {
   const { ok, critical } = createDiagnosisFactories('versions')
   const what = `This is GoKeyDB ${version} on Node.js ${runtimeVersion}`
-  return Number.parseInt(runtimeVersion) >= NODE_JS_MIN
+  return isSupportedNodeJs(runtimeVersion)
     ? ok('runtime', `${what}.`)
     : critical('runtime_old', `${what}, which is too old.`, `Install Node.js ${NODE_JS_MIN} or newer.`)
 }

@@ -1,31 +1,13 @@
 /** CRC-32C, the checksum of LevelDB's files. */
+import * as zlib from 'node:zlib'
+
+/** `@types/node` does not declare this function yet. */
+export const { crc32c } = zlib as typeof zlib & { crc32c: (bytes: Uint8Array) => number }
+
 const POLYNOMIAL = 0x82f63b78
 const MASK_DELTA = 0xa282ead8
 
 const shiftBit = (crc: number): number => ((crc >>> 1) ^ (crc & 1 ? POLYNOMIAL : 0)) >>> 0
-
-/** Eight tables of 256 entries, for eight bytes at a time ("slicing-by-8", Kounavis and Berry, 2005). */
-const TABLE = Int32Array.from({ length: 8 * 256 }, (_none, at) => {
-  let crc = at & 0xff
-  for (let bit = 0; bit < 8 * (1 + (at >>> 8)); bit++) crc = shiftBit(crc)
-  return crc
-})
-
-const slice = (word: number, first: number): number =>
-  TABLE[first + 768 + (word & 0xff)]! ^
-  TABLE[first + 512 + ((word >>> 8) & 0xff)]! ^
-  TABLE[first + 256 + ((word >>> 16) & 0xff)]! ^
-  TABLE[first + (word >>> 24)]!
-
-export function crc32c(bytes: Uint8Array): number {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
-  let crc = -1
-  let at = 0
-  for (const end = bytes.length - 8; at <= end; at += 8)
-    crc = slice(crc ^ view.getInt32(at, true), 1024) ^ slice(view.getInt32(at + 4, true), 0)
-  for (; at < bytes.length; at++) crc = (crc >>> 8) ^ TABLE[(crc ^ bytes[at]!) & 0xff]!
-  return ~crc >>> 0
-}
 
 /** Masks a CRC as LevelDB does before storing it: a rotation plus a constant. */
 export const maskCrc = (crc: number): number => (((crc >>> 15) | (crc << 17)) + MASK_DELTA) >>> 0

@@ -17,7 +17,7 @@ import type { Setup } from './install-sandbox.ts'
  * The tested versions of Node.js and npm. The first has the oldest Node.js that `engines` allows. The versions of npm
  * differ in how they treat install scripts.
  */
-const OLDER: Setup = { node: '26.0.0', npm: '11', isGlobal: true }
+const OLDER: Setup = { node: '26.15.1', npm: '11', isGlobal: true }
 const NEWEST: Setup = { node: '26', npm: '12', isGlobal: false }
 
 /** Runs a check whose result later checks need. Returns undefined if it failed. */
