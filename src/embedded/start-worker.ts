@@ -3,6 +3,7 @@ import { Worker } from 'node:worker_threads'
 import type { WorkerOptions } from 'node:worker_threads'
 import { messageOf, unchangedError } from '../client/database/index.ts'
 import { validateRuntime } from '../runtime/validate-runtime.ts'
+import './tracer-hint.ts'
 import { findWorkerFlags } from '../runtime/yarn-pnp.ts'
 
 export const FILES_MISSING =

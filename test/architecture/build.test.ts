@@ -20,7 +20,14 @@ function node(...args: string[]): string {
 
 suite('the build, of a small imitation of the project', ({ test, before }) => {
   before(() => {
-    for (const folder of ['src/ui', 'src/app', 'src/client/level', 'src/client/stores', 'protocols', 'sim/report/page'])
+    for (const folder of [
+      'src/ui',
+      'src/app',
+      'src/embedded',
+      'src/client/level',
+      'src/client/stores',
+      'sim/report/page'
+    ])
       mkdirSync(join(root, folder), { recursive: true })
     for (const file of ['build.js', 'tsconfig.json', 'package.json', 'package-lock.json', 'src/main.ts'])
       copyFileSync(file, join(root, file))
@@ -32,6 +39,7 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
       'src/client/level/index.ts',
       ...['express-session', 'express-rate-limit', 'keyv'].map((name) => `src/client/stores/${name}.ts`),
       'src/app/backup-worker.ts',
+      'src/embedded/traced-files.js',
       'sim/main.ts',
       'src/ui/main.tsx',
       'src/ui/index.html',
@@ -46,7 +54,7 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
   })
 
   test('says what it does, and does nothing the second time', () => {
-    expect.is(node('build.js'), building('page', 'report', 'lib', 'bundle', 'src'))
+    expect.is(node('build.js'), building('page', 'report', 'lib', 'bundle'))
     expect.is(node('build.js'), '')
   })
 
