@@ -1,22 +1,19 @@
-/**
- * Converts the options of the library function `open` into a node's settings. They are validated like command-line
- * flags, using the `SETTINGS` table.
- */
+/** Converts the options of `open` into a node's settings, by the rows of `SETTINGS`. */
 import { basename } from 'node:path'
 import { resolveStart, START_FLAGS } from '../cli/index.ts'
 import { checkBoolean, checkOptions, invalidArgument, mustBe, unchangedError } from '../client/database/index.ts'
 import { isLoopbackMultiaddr, MIB, parseBoolean } from '../base/index.ts'
 import {
   cleanText,
-  formatConfigError,
   formatTcpAddress,
   INVITE_FILE,
   OPTION_KEYS,
   OVERRIDABLE_KEYS,
   parsePeerAddress,
-  readTextFile
+  readTextFile,
+  redact
 } from '../config/index.ts'
-import type { KeyOverride } from '../config/index.ts'
+import type { ConfigError, KeyOverride } from '../config/index.ts'
 import { HOST_OPTIONS } from '../embedded/index.ts'
 import { fitToContainer } from '../runtime/index.ts'
 import type { NodeSettings } from './start-node.ts'
@@ -78,6 +75,7 @@ export function openSettings(options: Given): NodeSettings {
       logLevel: text('logLevel'),
       insecure: isInsecure ? { value: '1', source: 'options.insecure' } : undefined,
       environment: [],
+      nameOf: optionOf,
       flags: [...OPTION_KEYS].flatMap(([name, key]) => toOverrides(name, key, values.get(name)))
     },
     (path) => {
@@ -85,10 +83,7 @@ export function openSettings(options: Given): NodeSettings {
       return readTextFile(path)
     }
   )
-  if (!resolved.ok) {
-    const errors = resolved.errors.map((error) => formatConfigError(error).replace(/^(options\.[\w.]+):/, '$1'))
-    throw unchangedError('invalid_argument', withOptionNames(errors.join('\n')))
-  }
+  if (!resolved.ok) throw unchangedError('invalid_argument', resolved.errors.map(sentenceOf).join('\n'))
   const { settings } = resolved
   return {
     ...settings,
@@ -97,6 +92,8 @@ export function openSettings(options: Given): NodeSettings {
     listen: peerOption === undefined ? [] : settings.listen
   }
 }
+
+const sentenceOf = ({ source, message }: ConfigError): string => redact(`${source} ${message}`)
 
 /** Validates the option names, and flattens nested options into a map by their dotted names (see `OPTION_NAMES`). */
 function flattenOptions(options: Given, prefix = ''): Map<string, unknown> {
@@ -156,6 +153,8 @@ function listenFor(join: unknown): string | undefined {
 }
 
 const OPTION_OF_KEY = new Map([...OPTION_KEYS].map(([name, key]) => [key, name]))
+export const optionOf = (key: string): string => `options.${OPTION_OF_KEY.get(key)}`
+
 const OPTION_OF_FLAG = new Map(
   Object.entries(START_FLAGS).map(([flag, row]) => [
     `--${flag}`,
@@ -163,7 +162,7 @@ const OPTION_OF_FLAG = new Map(
   ])
 )
 
-/** Rewrites the configuration keys and CLI flags in a message as the equivalent `options.NAME`. */
+/** The advice of a starting node, such as its readiness checks, is text for operators. This names the options in it. */
 export const withOptionNames = (message: string): string =>
   message.replace(/(?<![\w./-])(?:--[a-z-]+|[a-z]+(?:\.\w+)+)/g, (word) => {
     const name = OPTION_OF_KEY.get(word) ?? OPTION_OF_FLAG.get(word)

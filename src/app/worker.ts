@@ -5,13 +5,14 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { assert, describeKvError, unreachable } from '../base/index.ts'
 import type { Logger } from '../base/index.ts'
-import { GoKeyDbError, messageOf, unchangedError, sleep } from '../client/database/index.ts'
+import { startFailureText } from '../cli/index.ts'
+import { GoKeyDbError, unchangedError, sleep } from '../client/database/index.ts'
 import { createBatcher, markRunning } from '../embedded/index.ts'
 import type { Command, Failure, Notice, ThreadData } from '../embedded/index.ts'
 import { DEPARTED_MS } from '../ports/index.ts'
 import { createLogger, fitToHeap, polyfillFileSync } from '../runtime/index.ts'
 import { HostRequestHandler } from './host-request-handler.ts'
-import { openSettings, withOptionNames } from './open-settings.ts'
+import { openSettings, optionOf, withOptionNames } from './open-settings.ts'
 import { startNode } from './start-node.ts'
 import type { NodeSettings, RunningNode } from './start-node.ts'
 
@@ -79,12 +80,7 @@ async function start(settings: NodeSettings, log: Logger): Promise<RunningNode> 
       }
     )
   } catch (error) {
-    const { code, port } = Object(error) as { readonly code?: unknown; readonly port?: unknown }
-    const portOption = (['redisPort', 'redisClusterPort'] as const).find((name) => settings[name] === port) ?? 'port'
-    const option = code === 'address_in_use' ? 'listen' : portOption
-    const isInUse = code === 'address_in_use' || code === 'EADDRINUSE'
-    const advice = isInUse ? `; stop that process, or choose another port with options.${option}` : ''
-    throw unchangedError('open_failed', `${withOptionNames(messageOf(error))}${advice}`)
+    throw unchangedError('open_failed', withOptionNames(startFailureText(error, settings, optionOf)))
   }
 }
 

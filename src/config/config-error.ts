@@ -17,16 +17,19 @@ export type Origin = Omit<ConfigError, 'message'>
 /** The origin for a flag or an environment variable, which has no line or column. */
 export const originOf = (source: string): Origin => ({ source, line: undefined, column: undefined })
 
-/** Records one error. Validation continues, so that all errors are reported together. */
-export type Report = (at: Origin, message: string) => void
+/** Gives the name under which the user knows a row of `SETTINGS`: its key in the file, a flag, or an option of `open`. */
+export type SettingNamer = (key: string) => string
+
+/** Records one error. Validation continues. A message that mentions other settings gets their names from `nameOf`. */
+export type Report = (at: Origin, message: string | ((nameOf: SettingNamer) => string)) => void
 
 /** `file:line:column: message`, or `--flag: message`. */
-export function formatConfigError({ source, line, column, message }: ConfigError): string {
-  const text = line === undefined ? `${source}: ${message}` : `${source}:${line}:${column ?? 1}: ${message}`
-  // Redact invites, tokens and passwords in URLs. They can appear here because error messages quote names and paths
-  // exactly as the user gave them. (For the quoting of values, see `quoting.ts`.)
-  return escapeControls(text.replace(/(gkdb_(?:invite\.)?)[\w-]{20,}…?/g, '$1…').replace(/:\/\/\S*@/g, '://…@'))
-}
+export const formatConfigError = ({ source, line, column, message }: ConfigError): string =>
+  redact(line === undefined ? `${source}: ${message}` : `${source}:${line}:${column ?? 1}: ${message}`)
+
+/** Hides invites, tokens and passwords in URLs: messages quote names and paths as given. For values, see `quoting.ts`. */
+export const redact = (text: string): string =>
+  escapeControls(text.replace(/(gkdb_(?:invite\.)?)[\w-]{20,}…?/g, '$1…').replace(/:\/\/\S*@/g, '://…@'))
 
 /** Sorts by source, then line, then column. */
 function byPosition(a: ConfigError, b: ConfigError): number {
@@ -35,13 +38,11 @@ function byPosition(a: ConfigError, b: ConfigError): number {
 }
 
 /** A `Report` that collects errors, and returns them sorted by position. */
-export function collectErrors(): { readonly report: Report; readonly errors: () => readonly ConfigError[] } {
+export function collectErrors(nameOf: SettingNamer = (key) => key): { report: Report; errors: () => ConfigError[] } {
   const errors: ConfigError[] = []
   return {
-    report: (at, message) => {
-      errors.push({ ...at, message })
-    },
-    errors: () => [...errors].sort(byPosition)
+    report: (at, text) => errors.push({ ...at, message: typeof text === 'string' ? text : text(nameOf) }),
+    errors: () => errors.toSorted(byPosition)
   }
 }
 

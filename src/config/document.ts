@@ -1,6 +1,9 @@
 import { isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument, visit } from 'yaml'
 import type { Alias, Document, ErrorCode, Node } from 'yaml'
-import type { Origin, Report } from './config-error.ts'
+import type { Origin } from './config-error.ts'
+
+/** An error in the syntax mentions no setting. */
+type Report = (at: Origin, message: string) => void
 
 /** A YAML value with its position in the file. */
 export type Located =

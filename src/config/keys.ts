@@ -113,7 +113,7 @@ function chooseSecret(
   const text = given[key]
   const file = given[`${key}_file`]
   if (text !== undefined && file !== undefined && text.rank === file.rank)
-    report(file.at, `${key} and ${key}_file are both given; keep one of them`)
+    report(file.at, (nameOf) => `${nameOf(key)} and ${nameOf(`${key}_file`)} are both given; keep one of them`)
   if (file !== undefined && (text === undefined || file.rank >= text.rank))
     return { ...file, value: { kind: 'file', path: file.value } }
   return text === undefined ? undefined : { ...text, value: { kind: 'text', text: text.value } }
@@ -127,12 +127,14 @@ function chooseFallback(given: GivenSettings, report: Report): Fallback<Field<Se
   const secret = chooseSecret(given, 'cluster.fallback_secret', report)
   const without = given['cluster.fallback_without_secret']
   if (without?.value !== true) return secret && { secret }
+  const key = 'cluster.fallback_without_secret'
   if (secret !== undefined)
-    report(without.at, 'cluster.fallback_without_secret and a fallback secret are both given; keep one of them')
+    report(without.at, (nameOf) => `${nameOf(key)} and a fallback secret are both given; keep one of them`)
   else if (given['cluster.secret'] === undefined && given['cluster.secret_file'] === undefined) {
     report(
       without.at,
-      'cluster.fallback_without_secret has no effect, because there is no cluster.secret; remove it, or give the secret'
+      (nameOf) =>
+        `${nameOf(key)} has no effect, because there is no ${nameOf('cluster.secret')}; remove it, or give the secret`
     )
   }
   return { secret: undefined }

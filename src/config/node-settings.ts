@@ -9,7 +9,7 @@ import { dialableIp, formatTcpAddress, parseTcpAddress } from './multiaddr.ts'
 import { commonSettings, storagePathOf } from './parse.ts'
 import type { ClusterConfig, CommonSettings } from './parse.ts'
 import { collectErrors, originOf } from './config-error.ts'
-import type { Report, ConfigFailure } from './config-error.ts'
+import type { ConfigFailure, Report, SettingNamer } from './config-error.ts'
 import type { KeyOverride } from './reader.ts'
 import { SETTINGS } from './settings.ts'
 import { clusterSignature } from './signature.ts'
@@ -102,9 +102,10 @@ export function nodeSettings(config: ClusterConfig, name: NodeName, overrides: N
 /** The settings of a node without a file: from the environment, flags and defaults. */
 export function standaloneSettings(
   name: NodeName | undefined,
-  overrides: readonly KeyOverride[]
+  overrides: readonly KeyOverride[],
+  nameOf?: SettingNamer
 ): { readonly ok: true; readonly settings: NodeSettings } | ConfigFailure {
-  const { report, errors } = collectErrors()
+  const { report, errors } = collectErrors(nameOf)
   const keys = readKeys(NO_FILE, overrides, report)
   if (errors().length > 0) return { ok: false, errors: errors() }
   const bindIp = effectiveBindIp(keys)

@@ -131,12 +131,9 @@ export class MappingReader {
       const items = texts.map((value) => checkValue(source, { value, at, rank }, schema, this.#report))
       field = { value: items.filter((item) => item !== undefined), at, rank }
     }
-    if (field !== undefined && field.value.length > LIST_ITEMS_MAX) {
-      this.#report(
-        field.at,
-        `${this.#path(key)} has ${field.value.length} entries; at most ${LIST_ITEMS_MAX} are allowed`
-      )
-    }
+    const excess = `has ${field?.value.length} entries; at most ${LIST_ITEMS_MAX} are allowed`
+    if (field !== undefined && field.value.length > LIST_ITEMS_MAX)
+      this.#report(field.at, (nameOf) => `${nameOf(this.#path(key))} ${excess}`)
     return field
   }
 

@@ -35,15 +35,16 @@ export function readTuning(reader: MappingReader, report: Report): Tuning {
   )
   reader.finish()
   const tuning: Tuning = mapTuning((row, name) => given[name]?.value ?? row.default)
-  const shown = (name: TuningName): string => `tuning.${snakeCase(name)} (${tuning[name]})`
-  const reject = (name: TuningName, other: TuningName, rule: string): void =>
-    report(
-      (given[name] ?? given[other] ?? reader).at,
-      `${shown(name)} must be ${rule}; raise the first or lower the second`
-    )
+  /** @param rule gets the other setting's name */
+  const reject = (name: TuningName, other: TuningName, rule: (otherName: string) => string): void =>
+    report((given[name] ?? given[other] ?? reader).at, (nameOf) => {
+      const [first = '', second = ''] = [name, other].map((each) => nameOf(`tuning.${snakeCase(each)}`))
+      return `${first} (${tuning[name]}) must be ${rule(second)}; raise the first or lower the second`
+    })
   const requireMultiple = (name: TuningName, factor: number, other: TuningName, reason = ''): void => {
+    const times = factor === 1 ? '' : `${factor} times `
     if (tuning[name] < factor * tuning[other])
-      reject(name, other, `at least ${factor === 1 ? '' : `${factor} times `}${shown(other)}${reason}`)
+      reject(name, other, (otherName) => `at least ${times}${otherName} (${tuning[other]})${reason}`)
   }
   requireMultiple('electionTimeoutMs', HEARTBEATS_PER_ELECTION_MIN, 'heartbeatMs')
   const roundMs = probeRoundMs(tuning.probeTimeoutMs)
@@ -51,7 +52,8 @@ export function readTuning(reader: MappingReader, report: Report): Tuning {
     reject(
       'probeIntervalMs',
       'probeTimeoutMs',
-      `more than ${roundMs} for a tuning.probe_timeout_ms of ${tuning.probeTimeoutMs}, so that indirect probes can complete`
+      (timeout) =>
+        `more than ${roundMs} for a ${timeout} of ${tuning.probeTimeoutMs}, so that indirect probes can complete`
     )
   requireMultiple('syncIntervalMs', 1, 'probeIntervalMs')
   requireMultiple('reconnectIntervalMs', 1, 'probeIntervalMs')

@@ -1,10 +1,8 @@
 import { defineCommand } from '../parsing/command.ts'
-import type { Flag } from '../parsing/flag.ts'
-import { overridableKeys, readOptions, START_EXIT_TEXT, START_FLAGS } from '../start/options.ts'
+import { FLAG_OF_KEY, overridableKeys, readOptions, START_EXIT_TEXT, START_FLAGS } from '../start/options.ts'
 
 function otherVariables(): string {
-  const flagged = new Set(Object.values<Flag>(START_FLAGS).map(({ key }) => key as string | undefined))
-  const others = overridableKeys.filter(({ key }) => !flagged.has(key)).map(({ variable }) => `  ${variable}\n`)
+  const others = overridableKeys.filter(({ key }) => !FLAG_OF_KEY.has(key)).map(({ variable }) => `  ${variable}\n`)
   return `Variables for the keys without a flag, which docs/reference/configuration.md describes:\n${others.join('')}`
 }
 

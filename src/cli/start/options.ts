@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { cleanText, OVERRIDABLE_KEYS, SAFEGUARD_KEYS, SETTINGS, variableOf } from '../../config/index.ts'
-import type { KeyOverride } from '../../config/index.ts'
+import type { KeyOverride, SettingNamer } from '../../config/index.ts'
 import { TUNING } from '../../ports/index.ts'
 import type { ArgumentReader } from '../parsing/argument-reader.ts'
 import type { Flags } from '../parsing/flag.ts'
@@ -31,6 +31,8 @@ export interface Options {
   readonly environment: readonly KeyOverride[]
   /** Keys of the configuration file that flags set. */
   readonly flags: readonly KeyOverride[]
+  /** How errors name the settings. Default: by the flag or variable that gave them, or else by their flags. */
+  readonly nameOf?: SettingNamer
 }
 
 /** The command-line flags for starting one node. The commands `join`, `local` and `doctor` reuse some of them. */
@@ -196,6 +198,11 @@ export const START_FLAGS = {
     help: 'debug, info, warn, error or silent (info)'
   }
 } as const satisfies Flags
+
+/** The flags that set a configuration key, by that key. */
+export const FLAG_OF_KEY: ReadonlyMap<string, string> = new Map(
+  Object.entries(START_FLAGS).flatMap(([name, row]) => ('key' in row ? [[row.key, `--${name}`]] : []))
+)
 
 export const START_EXIT_TEXT =
   'Exit codes: 0 stopped, 1 failed while running, 2 bad usage or configuration (nothing was started or created).'

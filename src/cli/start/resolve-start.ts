@@ -21,15 +21,15 @@ import {
 } from '../../config/index.ts'
 import type {
   ConfigError,
+  ConfigFailure,
   Fallback,
   NodeNames,
   NodeSettings,
   Report,
-  SettingKey,
-  ConfigFailure
+  SettingKey
 } from '../../config/index.ts'
 import type { Credentials } from '../../net/certificates/index.ts'
-import { LOG_LEVELS } from './options.ts'
+import { FLAG_OF_KEY, LOG_LEVELS } from './options.ts'
 import type { GivenValue, Options } from './options.ts'
 
 /** The lowest severity that is logged. */
@@ -77,23 +77,23 @@ export const SINGLE_NODE_KEYS: readonly string[] = [
  * files or directories.
  */
 export function resolveStart(options: Options, readFile: ReadFile): StartResult {
-  const result = resolveWithInvite(options, readFile)
+  const sourceOf = (key: string): string | undefined =>
+    [...options.flags, ...options.environment].find((given) => given.key === key)?.source
+  const { nameOf = (key) => sourceOf(key) ?? FLAG_OF_KEY.get(key) ?? key } = options
+  const result = resolveWithInvite({ ...options, nameOf }, readFile)
   if (!result.ok) return result
   const { settings } = result
-  const reject = (key: SettingKey, message: string): StartResult => {
-    const given = [...options.flags, ...options.environment].find((override) => override.key === key)
-    return failureAt(given?.source ?? key, message)
-  }
+  const reject = (key: SettingKey, message: string): StartResult => failureAt(sourceOf(key) ?? key, message)
   if (settings.hasMdns && settings.secret === undefined)
     return reject(
       'network.mdns',
-      'needs a secret, so that the clusters of neighbours stay apart: give all nodes the same cluster.secret, or --secret-file'
+      `needs a secret, so that the clusters of neighbours stay apart: give all nodes the same ${nameOf('cluster.secret')}, or ${nameOf('cluster.secret_file')}`
     )
   if (!settings.hasNoReplicas) return result
   if (settings.join.length === 0 && !settings.hasMdns)
     return reject(
       'storage.hold_replicas',
-      'needs a cluster to join, because a member without replicas never bootstraps one: add --join or --mdns'
+      `needs a cluster to join, because a member without replicas never bootstraps one: add ${nameOf('network.join')} or ${nameOf('network.mdns')}`
     )
   // A member without replicas only makes outgoing connections, and has no data to move when it stops.
   return { ...result, settings: { ...settings, listen: [], announce: [], leave: false } }
@@ -153,7 +153,7 @@ function storedInvite(directory: string, readFile: ReadFile): InviteText | undef
 
 /** Resolves the node's start settings, ignoring any invite. */
 function resolveOwn(options: Options, readFile: ReadFile): StartResult {
-  const { report, errors } = collectErrors()
+  const { report, errors } = collectErrors(options.nameOf)
   const logLevel = readLogLevel(options.logLevel, report)
   const leave = readSwitch(options.leave, report)
   const isInsecure = readSwitch(options.insecure, report)
@@ -164,7 +164,10 @@ function resolveOwn(options: Options, readFile: ReadFile): StartResult {
     checkLiteralPath(settings, report)
   }
   if (isInsecure && settings?.requiresToken === true)
-    report(originOf(options.insecure?.source ?? ''), 'contradicts network.require_token; keep one of them')
+    report(
+      originOf(options.insecure!.source),
+      (nameOf) => `contradicts ${nameOf('network.require_token')}; keep one of them`
+    )
   const secret = readSecret(settings?.secret, readFile, report)
   const fallback = settings?.fallback && { secret: readSecret(settings.fallback.secret, readFile, report) }
   const tls = readTls(settings?.tls, readFile, report)
@@ -212,7 +215,7 @@ function readSwitch(given: GivenValue | undefined, report: Report): boolean {
   return isOn === true
 }
 
-function withoutFile({ node, name, environment, flags }: Options, report: Report): NodeSettings | undefined {
+function withoutFile({ node, name, environment, flags, nameOf }: Options, report: Report): NodeSettings | undefined {
   if (node !== undefined) {
     report(
       originOf(node.source),
@@ -226,7 +229,7 @@ function withoutFile({ node, name, environment, flags }: Options, report: Report
     )
   }
   const ownName = name !== undefined && isNodeName(name.value) ? toNodeName(name.value) : undefined
-  const result = standaloneSettings(ownName, [...environment, ...flags])
+  const result = standaloneSettings(ownName, [...environment, ...flags], nameOf)
   if (result.ok) return result.settings
   reportAll(result.errors, report)
   return undefined
