@@ -32,35 +32,19 @@ export function readMultipart(
   body: Buffer,
   known: FormFields
 ): Array<Buffer | undefined> | RequestError {
-  try {
-    return readParts(contentType, body, known, (bytes) => bytes)
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ERR_ENCODING_INVALID_ENCODED_DATA') throw error
-    // Transcodes the body from Latin-1 to UTF-8 for the parser, and each value back. The multipart library accepts only
-    // UTF-8 part headers, but clients send file names in other charsets too (RFC 7578 section 4.2).
-    return readParts(contentType, Buffer.from(body.toString('latin1')), known, (bytes) =>
-      Buffer.from(bytes.toString(), 'latin1')
-    )
-  }
-}
-
-/** @param asSent converts a part's bytes back to what the client sent, if the body was transcoded */
-function readParts(
-  contentType: string,
-  body: Buffer,
-  known: FormFields,
-  asSent: (bytes: Buffer) => Buffer
-): Array<Buffer | undefined> | RequestError {
   const values: Array<Buffer | undefined> = known.names.map(() => undefined)
   const boundary = getMultipartBoundary(contentType)
   if (boundary === null) return broken('its Content-Type has no boundary')
   try {
     let count = 0
-    for (const part of parseMultipart(body, {
+    // The library accepts only UTF-8 in the headers of parts, but clients send file names in other charsets too (RFC 7578
+    // section 4.2). So it gets each byte as a character.
+    const text = Buffer.from(body.toString('latin1'))
+    for (const part of parseMultipart(text, {
       boundary,
       maxHeaderSize: HEAD_BYTES_MAX,
-      maxFileSize: body.length,
-      maxTotalSize: body.length,
+      maxFileSize: text.length,
+      maxTotalSize: text.length,
       maxParts: PARTS_MAX
     })) {
       count++
@@ -70,7 +54,7 @@ function readParts(
       if (values[index] !== undefined) return badRequest(part.name, 'comes twice')
       if (ENCODED.test(part.headers['content-transfer-encoding'] ?? ''))
         return badRequest(part.name, 'has a Content-Transfer-Encoding; send its bytes as they are')
-      const value = asSent(Buffer.from(part.arrayBuffer))
+      const value = Buffer.from(Buffer.from(part.arrayBuffer).toString(), 'latin1')
       const isFile = FILE_NAME.test(part.headers['content-disposition'] ?? '')
       // The charset only matters for fields that are text, not for files. Apache's HttpClient sends text in ISO-8859-1
       // by default.

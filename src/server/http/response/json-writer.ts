@@ -1,7 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import { assert } from '../../../base/index.ts'
 
-/** Escapes may always add this many bytes to a string, which is enough for any string of 1 MiB. */
 /** Text of up to this many bytes is sent as text, however many escapes it needs. */
 export const ALWAYS_TEXT_BYTES_MAX = 1024 * 1024
 
