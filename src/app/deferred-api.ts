@@ -28,10 +28,7 @@ const STARTING_NODE: Pick<NodeApi, 'get' | 'tryMultiGet' | 'write'> & {
   write: (_operation, _options, callback) => callback(REJECTION)
 }
 
-/**
- * An API that responds with "not ready" until the driver (the node's main loop) exists. The HTTP server starts first,
- * because the driver announces the server's port.
- */
+/** Responds with "not ready" until the driver exists. The HTTP server starts first: the driver announces its port. */
 export function createDeferredApi(driver: () => NodeDriver | undefined): NodeApi {
   const current = (): typeof STARTING_NODE => driver() ?? STARTING_NODE
   return {

@@ -147,8 +147,8 @@ async function open(
     }))
   const signatures = createSignatures(identity.privateKey)
 
-  // The main loop. It is created after the ports open, because it announces their addresses. Until then, clients are
-  // told that the node is starting, and peers' messages are buffered.
+  // The driver is created after the ports open, because it announces their addresses. Until then, clients are told
+  // that the node is starting, and peers' messages are buffered.
   let driver: NodeDriver | undefined
   const early: NodeInput[] = []
   const input = (each: NodeInput): void => {
@@ -202,7 +202,6 @@ async function open(
   undo.push(() => transport.stop())
   warnIfOpen(settings, log)
 
-  // The following statements set up and start the node's main loop.
   const options = buildNodeOptions(settings, {
     peer: identity.peer,
     name,
@@ -292,10 +291,7 @@ const needsPeers = ({ map }: DataDirectory['boot'], origin: NodeOrigin): boolean
     ? origin.kind === 'joiner' || (origin.kind === 'expecting' && origin.count > 1)
     : map.members.length > 1
 
-/**
- * Returns a callback that pauses the main loop while LevelDB is closed for reopening (`isAway`), and resumes it
- * afterwards.
- */
+/** Returns a callback that holds the node's turns while LevelDB is closed for reopening (`isAway`). */
 const holdingTurns =
   (scheduler: LoopScheduler, log: Logger) =>
   (isAway: boolean): void => {

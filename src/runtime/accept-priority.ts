@@ -1,16 +1,10 @@
-/**
- * An iteration of the node's main loop is postponed to accept new connections for at most this many ms, plus one pass
- * of the event loop. That is far below the heartbeat interval.
- */
+/** A turn is postponed for at most this many ms, plus one pass of the event loop: far less than a heartbeat. */
 const WAIT_MS_MAX = 10
-/**
- * The node postpones its main loop to accept new connections for at most `BUDGET_MS` in each `PERIOD_MS`. So a flood of
- * connections barely slows down connected clients.
- */
+/** Turns wait for at most `BUDGET_MS` in each `PERIOD_MS`, so a flood of connections barely slows connected clients. */
 const [BUDGET_MS, PERIOD_MS] = [100, 1000]
 
 /**
- * Decides whether to postpone a turn of the node's main loop while connections are being accepted. Node.js accepts
+ * Decides whether to postpone a node's turn while connections are being accepted. Node.js accepts
  * only one connection per port in each iteration of its event loop. If each of those also ran a turn, the last of 64
  * clients that connect to a busy node would wait for 64 turns. Without a turn, an event loop iteration is short.
  */
@@ -18,10 +12,7 @@ export class ConnectionAcceptPrioritizer {
   readonly #acceptedCount: () => number
   readonly #nowMs: () => number
   #seenCount = 0
-  /**
-   * When the main loop's pending turn was first postponed in favour of accepting connections. Undefined if it has not
-   * been postponed.
-   */
+  /** Since when the pending turn is postponed, if it is. */
   #sinceMs: number | undefined
   #periodEndMs = -Infinity
   #leftMs = 0
@@ -32,10 +23,7 @@ export class ConnectionAcceptPrioritizer {
     this.#nowMs = nowMs
   }
 
-  /**
-   * To be called once in each event loop iteration in which the node's main loop is due to run.
-   * @returns whether to postpone that run to the next iteration, so that waiting connections are accepted first
-   */
+  /** Whether the turn should wait for the event loop's next iteration. To be called once in each in which it is due. */
   postponesTurn(): boolean {
     const count = this.#acceptedCount()
     const hasAccepted = count !== this.#seenCount

@@ -14,7 +14,7 @@ const TIMEOUT_DELAY_MS_MAX = 2 ** 31 - 1
 const TIMER_SLACK_MS = 50
 
 /**
- * Runs the turns of the node's main loop. A turn runs in the check phase of the event loop (`setImmediate`), after the
+ * Runs the turns of a node. A turn runs in the check phase of the event loop (`setImmediate`), after the
  * input of the same iteration has been read. It never runs synchronously inside a method of this class. One timer
  * serves all deadlines.
  */
@@ -28,7 +28,7 @@ export class LoopScheduler implements Scheduler {
   #deadlineMs = Infinity
   #stopped = false
   #isHeld = false
-  /** Whether an iteration of the node's main loop was requested while the loop was suspended by `hold`. */
+  /** Whether a turn was requested during `hold`. */
   #isTurnDue = false
 
   /**
@@ -41,10 +41,7 @@ export class LoopScheduler implements Scheduler {
     this.#accepts = new ConnectionAcceptPrioritizer(acceptedCount, nowMs)
   }
 
-  /**
-   * Suspends (`isHeld`) or resumes the node's main loop. While it is suspended, no iteration runs, as if the process
-   * were paused. On resumption, a single iteration replaces all those that were requested in the meantime.
-   */
+  /** Suspends or resumes the turns, as if the process were paused. One turn then replaces all that were requested. */
   hold(isHeld: boolean): void {
     this.#isHeld = isHeld
     if (isHeld || !this.#isTurnDue) return
@@ -73,10 +70,7 @@ export class LoopScheduler implements Scheduler {
     }) // `queueMicrotask` would make an `AsyncResource`
   }
 
-  /**
-   * Schedules a turn of the node's main loop for the time `deadlineMs` (on the clock `nowMs`), or none if it is
-   * Infinity. This replaces any earlier deadline, and fires only once.
-   */
+  /** Schedules one turn at `deadlineMs` (by `nowMs`), or none if that is Infinity. It replaces any earlier deadline. */
   wakeAt(deadlineMs: number): void {
     this.#deadlineMs = deadlineMs
     if (deadlineMs < this.#timerMs || deadlineMs > this.#timerMs + TIMER_SLACK_MS) this.#arm()

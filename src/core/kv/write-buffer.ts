@@ -341,7 +341,7 @@ export class WriteBuffer {
 
   /**
    * Moves up to `countMax` already flushed writes from the buffer to the value cache. To be called at the end of every
-   * turn of the node's main loop (`src/node/driver.ts`).
+   * turn of the node (`src/node/driver.ts`).
    */
   releaseMore(countMax = RELEASE_STEP_COUNT): void {
     if (this.#releasing === undefined) return

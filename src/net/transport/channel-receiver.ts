@@ -44,7 +44,7 @@ export interface InboundHost {
   readonly counters: Counters
   readonly log: Logger
   readonly nonMemberSpace: NonMemberSpace
-  /** Passes a frame to the node's main loop; never throws. */
+  /** Passes a frame to the node; never throws. */
   receive(channel: ChannelName, payload: Uint8Array): void
 }
 

@@ -104,7 +104,7 @@ export async function createNode(options: NodeOptions): Promise<Node> {
       maxParallelDials: limits.dialsMax * 2, // the DHT dials too
       dialTimeout: limits.dialTimeoutMs,
       addressDialTimeout: limits.addressDialTimeoutMs + limits.handshakeTimeoutMs,
-      reconnectRetries: 0 // the node's main loop decides which peers are redialled
+      reconnectRetries: 0 // the node decides which peers are redialled
     },
     peerStore: { maxAddressAge: ADDRESS_AGE_MS_MAX },
     connectionMonitor: { enabled: false }, // SWIM decides which peers are alive

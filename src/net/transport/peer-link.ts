@@ -32,7 +32,7 @@ export interface LinkHost {
   readonly processIdentifier: PeerProcessIdentifier
   readonly nonMemberSpace: NonMemberSpace
   readonly nonMemberQueues: NonMemberQueueLimiter
-  /** Passes an input, such as a received frame, to the node's main loop (`NodeDriver`); never throws. */
+  /** Passes an input, such as a received frame, to the node (`NodeDriver`); never throws. */
   deliver(input: TransportInput): void
   /** Addresses that libp2p itself has learned, from identify or the DHT. */
   storedAddresses(peer: PeerId): Promise<Libp2pMultiaddr[]>
@@ -336,7 +336,7 @@ export class PeerLink implements ChannelHost {
   }
 
   /**
-   * Tells the node's main loop that the peer is connected. Called again if the main loop dials a peer that is already
+   * Tells the node that the peer is connected. Called again if the node dials a peer that is already
    * connected.
    */
   announce(): void {

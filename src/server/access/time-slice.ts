@@ -2,7 +2,7 @@ import { FairQueue } from '../../base/index.ts'
 
 /**
  * The bounds of the time slice: the ms that client requests may use in one pass of the event loop, before sockets,
- * timers and the node's main loop get their turn.
+ * timers and the node's turns can run.
  */
 const SLICE_MS = { min: 0.25, max: 10 }
 /**
