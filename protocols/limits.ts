@@ -1,9 +1,8 @@
 /** Limits that several protocols share. Limits of a single protocol are in its folder. */
 
 /**
- * Maximum number of messages in one frame. A frame contains the messages that a node sends to a peer in one iteration:
- * at most a few for each of up to 1024 partitions. Without the limit, a peer could send millions of
- * empty messages in one frame.
+ * Maximum number of messages in one frame. A frame contains the messages that a node sends to a peer in one turn: at
+ * most a few for each of up to 1024 partitions. Without the limit, a peer could send millions of empty messages.
  */
 export const FRAME_MESSAGE_COUNT_MAX = 4096
 

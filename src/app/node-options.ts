@@ -1,5 +1,5 @@
 /** Derives a node's options from its settings and its state at startup. */
-import { isLoopbackMultiaddr, toClusterId } from '../base/index.ts'
+import { isLoopbackMultiaddr, toClusterId, urlHostOf } from '../base/index.ts'
 import type { Logger, Multiaddr } from '../base/index.ts'
 import type { StartSettings } from '../cli/index.ts'
 import { dialableIp, isWildcard } from '../config/index.ts'
@@ -69,11 +69,9 @@ export function originOf(settings: StartSettings, before: string | undefined): N
     : { kind: 'lone', partitions, replicas }
 }
 
-const formatHost = (host: string): string => (host.includes(':') ? `[${host}]` : host)
-
 /** The address at which clients reach the node. */
 export const urlOf = ({ tls, advertisedHost }: StartSettings, port: number): string =>
-  `${tls === undefined ? 'http' : 'https'}://${formatHost(advertisedHost)}:${port}`
+  `${tls === undefined ? 'http' : 'https'}://${urlHostOf(advertisedHost)}:${port}`
 
 /**
  * The client URL that the node announces to other members. `network.client_address` takes precedence. A node that
@@ -88,7 +86,7 @@ export function announcedUrl(url: string, settings: StartSettings, multiaddrs: r
   const host = multiaddrs
     .find((each) => !isLoopbackMultiaddr(each) && (httpHost.includes(':') || !each.startsWith('/ip6/')))
     ?.split('/')[2]
-  return host === undefined ? url : url.replace(formatHost(advertisedHost), formatHost(host))
+  return host === undefined ? url : url.replace(urlHostOf(advertisedHost), urlHostOf(host))
 }
 
 /**

@@ -1,5 +1,5 @@
-import { isLoopbackMultiaddr } from '../../base/index.ts'
-import { parseEndpoint, endpointText, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.ts'
+import { endpointText, isLoopbackMultiaddr } from '../../base/index.ts'
+import { parseEndpoint, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.ts'
 import type { NodeClient } from '../requests/node-client.ts'
 import { buildAdvice, fullDiskAdvice, isUnreachable } from '../output/advice.ts'
 import type { AdvisedStatus } from '../output/advice.ts'

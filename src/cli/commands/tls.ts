@@ -3,7 +3,7 @@ import { isIP } from 'node:net'
 import { hostname, networkInterfaces } from 'node:os'
 import { join, resolve } from 'node:path'
 import { domainToASCII } from 'node:url'
-import { PRIVATE_FILE_MODE } from '../../base/index.ts'
+import { endpointText, PRIVATE_FILE_MODE } from '../../base/index.ts'
 import { SETTINGS } from '../../config/index.ts'
 import { createSelfSigned } from '../../net/certificates/index.ts'
 import { quoteForShell } from '../output/text.ts'
@@ -108,7 +108,7 @@ function instructions(certPath: string, keyPath: string, hosts: readonly string[
   const cert = quoteForShell(certPath)
   const host = hosts.find((each) => !each.startsWith('*')) ?? 'localhost'
   const port = SETTINGS['network.port'].default
-  const url = `https://${host.includes(':') ? `[${host}]` : host}:${port}`
+  const url = `https://${endpointText({ host, port })}`
   return `Made a certificate for ${hosts.join(', ')}, valid until ${lastDay}.
 
 Copy both files to each node, and add to config.yaml:

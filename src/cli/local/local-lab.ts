@@ -1,3 +1,4 @@
+import { urlHostOf } from '../../base/index.ts'
 import { HttpClusterClient, FaultLab } from '../../tools/lab/index.ts'
 import type { Clock, NodeEndpoint, Layout } from '../../tools/lab/index.ts'
 import type { LocalNode } from './resolve-local.ts'
@@ -67,7 +68,7 @@ export function localLab(
     // Replaces the announced host with the local IP, because that host comes from `network.hosts` and may be another
     // machine.
     const url = new URL(announced)
-    url.hostname = node.ip.includes(':') ? `[${node.ip}]` : node.ip
+    url.hostname = urlHostOf(node.ip)
     return { url: url.origin, token }
   }
   return new FaultLab({

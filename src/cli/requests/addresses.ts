@@ -1,3 +1,5 @@
+import { endpointText } from '../../base/index.ts'
+import type { Endpoint } from '../../base/index.ts'
 import { ClusterBinding, createSender } from '../../client/http/index.ts'
 import { cleanText, parseConfig, readTextFile, SETTINGS, show } from '../../config/index.ts'
 import { isLoopbackHost } from '../../net/sockets/index.ts'
@@ -156,12 +158,7 @@ function listedUrls(readFile: () => string, port: string | undefined): string[] 
   if (!parsed.ok) return [] // the file may belong to another program
   return parsed.config.nodes
     .filter(({ host, httpPort }) => isLoopbackHost(host) && httpPort !== 0)
-    .map(({ host, httpPort }) => `http://${host === '::1' ? '[::1]' : host}:${httpPort}`)
-}
-
-export interface Endpoint {
-  readonly host: string
-  readonly port: number
+    .map(({ host, httpPort }) => `http://${endpointText({ host, port: httpPort })}`)
 }
 
 /** The host and port of a multiaddr such as `/ip4/10.0.0.1/tcp/9080`. */
@@ -169,5 +166,3 @@ export function parseEndpoint(multiaddr: string): Endpoint {
   const [, , host = '', , port = '0'] = multiaddr.split('/')
   return { host, port: Number(port) }
 }
-
-export const endpointText = ({ host, port }: Endpoint): string => `${host.includes(':') ? `[${host}]` : host}:${port}`

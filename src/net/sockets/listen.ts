@@ -1,12 +1,7 @@
 import { once } from 'node:events'
 import type { Server, AddressInfo } from 'node:net'
-import type { Logger } from '../../base/index.ts'
-
-/** Where a server listens. */
-export interface ListenAddress {
-  readonly host: string
-  readonly port: number
-}
+import type { Endpoint, Logger } from '../../base/index.ts'
+import { endpointText } from '../../base/index.ts'
 
 /** A server cannot listen: the address is in use, does not belong to this machine, or is not permitted. */
 export class ListenError extends Error {
@@ -15,11 +10,10 @@ export class ListenError extends Error {
   /** The system's code, such as `EADDRINUSE`, or empty if there is none. */
   readonly code: string
 
-  constructor(purpose: string, { host, port }: ListenAddress, cause: Error & { readonly code?: unknown }) {
-    const at = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+  constructor(purpose: string, at: Endpoint, cause: Error & { readonly code?: unknown }) {
     const code = typeof cause.code === 'string' ? cause.code : ''
-    super(`cannot listen for ${purpose} on ${at}: ${reasonByCode.get(code) ?? cause.message}`, { cause })
-    this.port = port
+    super(`cannot listen for ${purpose} on ${endpointText(at)}: ${reasonByCode.get(code) ?? cause.message}`, { cause })
+    this.port = at.port
     this.code = code
   }
 }
@@ -50,7 +44,7 @@ export const acceptedCount = (): number => accepted
  * @param purpose what the port is for, as error messages name it
  * @throws {ListenError}
  */
-export async function listen(server: Server, purpose: string, at: ListenAddress, log: Logger): Promise<ListenAddress> {
+export async function listen(server: Server, purpose: string, at: Endpoint, log: Logger): Promise<Endpoint> {
   await once(server.listen({ ...at, backlog: BACKLOG }), 'listening').catch((error: unknown) => {
     throw new ListenError(purpose, at, error as Error)
   })

@@ -1,10 +1,11 @@
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
+import type { Endpoint } from '../../base/index.ts'
 import { sharedLookup } from './names.ts'
 
 /** Host and port of a TCP address. Undefined if it is another kind of address, or leads through a relay. */
-function endpointOf(address: Libp2pMultiaddr): { readonly host: string; readonly port: number } | undefined {
+function endpointOf(address: Libp2pMultiaddr): Endpoint | undefined {
   const [host, transport, ...rest] = address.getComponents()
   if (
     host?.value === undefined ||
@@ -43,7 +44,7 @@ export class AddressProber {
     }
   }
 
-  #tryAddress(address: Libp2pMultiaddr, endpoint: { readonly host: string; readonly port: number }): void {
+  #tryAddress(address: Libp2pMultiaddr, endpoint: Endpoint): void {
     const socket = connect({ ...endpoint, lookup: sharedLookup })
     this.#sockets.add(socket)
     socket.on('connect', () => {

@@ -9,15 +9,9 @@ import {
   RateLimitedLogger,
   SPARE_CONNECTIONS
 } from '../access/index.ts'
-import type { Logger } from '../../base/index.ts'
+import type { Endpoint, Logger } from '../../base/index.ts'
 import { type NodeApi, RESERVE_SHARE, RESOURCES } from '../../ports/index.ts'
-import {
-  type Destination,
-  InProcessSocket,
-  type ListenAddress,
-  type OtherProtocol,
-  listen
-} from '../../net/sockets/index.ts'
+import { type Destination, InProcessSocket, type OtherProtocol, listen } from '../../net/sockets/index.ts'
 import { BodyQueue } from './request/body-queue.ts'
 import { ConnectionRegistry } from './connection/connections.ts'
 import { Exchange } from './exchange.ts'
@@ -181,7 +175,7 @@ export class HttpServer {
   }
 
   /** Resolves when the server accepts connections. @throws {ListenError} */
-  listen(host: string, port: number): Promise<ListenAddress> {
+  listen(host: string, port: number): Promise<Endpoint> {
     return listen(this.#listener, 'HTTP', { host, port }, this.#shared.log)
   }
 

@@ -1,11 +1,11 @@
 /** The import source for a running etcd, 3.4 or newer. Reads through the JSON gateway on etcd's client port. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { prefixEnd } from '../../../base/index.ts'
+import { endpointText, prefixEnd } from '../../../base/index.ts'
 import { backoffMs } from '../../../client/database/index.ts'
 import { parseObject, createSender } from '../../../client/http/index.ts'
 import type { JsonObject } from '../../../client/http/index.ts'
 import { ImportBatch } from '../import-batch.ts'
-import { explainConnectionError, hostText, PASSWORD_ADVICE } from './source.ts'
+import { explainConnectionError, PASSWORD_ADVICE } from './source.ts'
 import type { Batches, Server, SourceOptions } from './source.ts'
 
 /**
@@ -176,7 +176,7 @@ class EtcdGatewayClient {
     const chunks: Uint8Array[] = []
     let [status, sizeBytes] = [0, 0]
     try {
-      const url = `${isTls ? 'https' : 'http'}://${hostText(this.#server)}`
+      const url = `${isTls ? 'https' : 'http'}://${endpointText(this.#server)}`
       const incoming = await this.#sender.send(
         url,
         { method: 'POST', path, headers, body: JSON.stringify(body) },

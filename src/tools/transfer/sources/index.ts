@@ -1,7 +1,7 @@
 /** The sources of an import: a file in this folder and a row here for each. Only the one in use is loaded. */
 import { stat } from 'node:fs/promises'
+import { endpointText } from '../../../base/index.ts'
 import { applyQuery } from './redis-query.ts'
-import { hostText } from './source.ts'
 import type { Batches, Server, SourceOptions } from './source.ts'
 
 interface ServerKind {
@@ -68,7 +68,7 @@ function serverSource(text: string, scheme: string, passwordDefault: string): So
   if (typeof applied === 'string') return applied
   const server = { ...applied.server, password: applied.server.password || passwordDefault }
   return {
-    name: `${scheme}${server.isTls === named.isTls ? '' : 's'}://${hostText(server)}${server.database === undefined ? '' : `/${server.database}`}`,
+    name: `${scheme}${server.isTls === named.isTls ? '' : 's'}://${endpointText(server)}${server.database === undefined ? '' : `/${server.database}`}`,
     hasManyDatabases: kind.hasDatabases && server.database === undefined,
     isTls: server.isTls,
     tlsPaths: applied.tlsPaths,

@@ -3,7 +3,8 @@ import { connect, isIP } from 'node:net'
 import type { Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { VALUE_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.ts'
-import { explainConnectionError, hostText } from './source.ts'
+import { endpointText } from '../../../base/index.ts'
+import { explainConnectionError } from './source.ts'
 import type { Server, SourceOptions } from './source.ts'
 
 /** An error reply. It is no `Error`, whose stack trace would cost more than all else for a key. */
@@ -149,7 +150,7 @@ export class RedisConnection {
           : isTls && this.#socket.bytesRead === 0 && error.includes('silent')
             ? '; does it speak TLS, which the address asks for?'
             : ''
-      throw new Error(`${hostText(this.#server)}: ${error}${advice}`, { cause })
+      throw new Error(`${endpointText(this.#server)}: ${error}${advice}`, { cause })
     }
     this.#socket.setTimeout(0)
     return replies.splice(0, commands.length)

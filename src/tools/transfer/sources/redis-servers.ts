@@ -1,7 +1,8 @@
 /** Logs in at a Redis, and finds out which servers and databases have its keys. */
+import { endpointText } from '../../../base/index.ts'
 import { RedisConnection, ErrorReply } from './redis-connection.ts'
 import type { Reply } from './redis-connection.ts'
-import { hostText, PASSWORD_ADVICE } from './source.ts'
+import { PASSWORD_ADVICE } from './source.ts'
 import type { Server, SourceOptions } from './source.ts'
 
 const SLOT_COUNT = 16_384
@@ -44,8 +45,8 @@ export async function logIn(server: Server, options: SourceOptions): Promise<Red
     // The error omits Redis' reply, because a server that lacks AUTH echoes the arguments, including the password.
     throw new Error(
       reply.text.startsWith('DENIED')
-        ? `${hostText(server)} is in protected mode, and takes only connections from its own machine`
-        : `${hostText(server)} has rejected the password, or needs none; ${PASSWORD_ADVICE}`
+        ? `${endpointText(server)} is in protected mode, and takes only connections from its own machine`
+        : `${endpointText(server)} has rejected the password, or needs none; ${PASSWORD_ADVICE}`
     )
   } catch (error) {
     connection.close()
@@ -93,12 +94,13 @@ export async function checkSlots({ server, slots }: Omit<Shard, 'databases'>, op
   if (slots === undefined) return
   const masters = await withConnection(server, options, (connection) => fetchMasters(connection, server))
   if (slots.includes('[') || masters.find(({ isQueried }) => isQueried)?.slots !== slots)
-    throw new Error(`slots of ${hostText(server)} are moving or have moved, so keys may be missed; ${RESHARDING}`)
+    throw new Error(`slots of ${endpointText(server)} are moving or have moved, so keys may be missed; ${RESHARDING}`)
 }
 
 /** @throws {Error} if the server's `INFO` shows that it may lack keys. Redis responds to `INFO` even then */
 export function checkComplete(server: Server, info: string): void {
-  if (/^loading:1/m.test(info)) throw new Error(`${hostText(server)} is still loading its keys; retry when it is done`)
+  if (/^loading:1/m.test(info))
+    throw new Error(`${endpointText(server)} is still loading its keys; retry when it is done`)
   if (/^master_link_status:down/m.test(info))
     throw new Error('this replica is not connected to its master, and may lack keys; name the master')
 }
@@ -139,7 +141,7 @@ export async function discoverShards(first: Server, options: SourceOptions): Pro
   if (slotCount !== SLOT_COUNT)
     throw new Error(`the masters of this cluster have ${slotCount} of its ${SLOT_COUNT} slots; repair it first`)
   options.note(
-    `this is a Redis Cluster; all its masters are read: ${holders.map(({ server }) => hostText(server)).join(', ')}`
+    `this is a Redis Cluster; all its masters are read: ${holders.map(({ server }) => endpointText(server)).join(', ')}`
   )
   return holders
 }

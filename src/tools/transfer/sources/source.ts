@@ -33,8 +33,6 @@ export type Batches = AsyncGenerator<ImportBatch, void>
 export const PASSWORD_VARIABLE = 'GOKEYDB_SOURCE_PASSWORD'
 export const PASSWORD_ADVICE = `give the user and the password in the address, as USER:PASSWORD@HOST, or the password in ${PASSWORD_VARIABLE}`
 
-export const hostText = ({ host, port }: Server): string => `${host.includes(':') ? `[${host}]` : host}:${port}`
-
 /** The message of a socket's error, with advice if TLS has failed. */
 export function explainConnectionError(error: unknown): string {
   const { code = '', message } = error as NodeJS.ErrnoException
