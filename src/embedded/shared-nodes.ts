@@ -1,6 +1,7 @@
 /** Reference counting of the nodes that `open` has started in this thread (`DESIGN.md`, "Shared nodes"). */
 import { realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
+import { orElse } from '../base/index.ts'
 import { abortError, linkSignals, nowMs, sleep, unchangedError } from '../client/database/index.ts'
 import type { Backend } from '../client/database/index.ts'
 import { cleanText, expandHome } from '../config/written-text.ts'
@@ -142,18 +143,9 @@ function listDifferences(one: unknown, other: unknown, name: string): string[] {
 
 /** Resolves the symbolic links of an absolute path, whose last parts may not exist yet. */
 function canonicalizePath(path: string): string {
-  try {
-    return realpathSync.native(path)
-  } catch {
-    return dirname(path) === path ? path : join(canonicalizePath(dirname(path)), basename(path))
-  }
+  const real = orElse(undefined, () => realpathSync.native(path))
+  return real ?? (dirname(path) === path ? path : join(canonicalizePath(dirname(path)), basename(path)))
 }
 
 /** Undefined if the path is missing or inaccessible. */
-function readInode(path: string): bigint | undefined {
-  try {
-    return statSync(path, { bigint: true }).ino
-  } catch {
-    return undefined
-  }
-}
+const readInode = (path: string): bigint | undefined => orElse(undefined, () => statSync(path, { bigint: true }).ino)

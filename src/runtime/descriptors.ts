@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readSystemFile } from './system-file.ts'
 
 /**
  * The shares of the process's file descriptors that client and peer connections may use. The rest is for the database
@@ -12,14 +12,8 @@ const PEERS_SHARE = 1 / 5
  * How many file descriptors this process may have open, or Infinity if the system does not report it. Node.js raises
  * the soft limit to the hard limit when it starts.
  */
-export function descriptorsMax(): number {
-  try {
-    const [, soft] = /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8')) ?? []
-    return soft === undefined ? Infinity : Number(soft)
-  } catch {
-    return Infinity // not Linux
-  }
-}
+export const descriptorsMax = (): number =>
+  Number(/^Max open files\s+(\d+)/m.exec(readSystemFile('/proc/self/limits'))?.[1] ?? Infinity)
 
 /**
  * The maximum numbers of client and peer connections: their shares of the descriptors, but not more than `limits`, and

@@ -1,28 +1,20 @@
-import { readFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
 import { MIB } from '../base/index.ts'
 import type { Logger } from '../base/index.ts'
 import { MEMORY_BYTES_AMPLE, MEMORY_BYTES_MIN } from '../ports/index.ts'
+import { readSystemFile } from './system-file.ts'
 
 /** By default, V8 gives its old generation half of the memory. The budgets are measured with that ratio. */
 const MEMORY_PER_HEAP = 2
 /** V8's young generation takes up to this share of the memory, and at most this size (measured with Node.js 26). */
 const YOUNG = { share: 1 / 32, bytesMax: 96 * MIB }
 
-function readOrEmpty(path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch {
-    return '' // another system, or a cgroup without this file
-  }
-}
-
 /**
  * The lowest memory limit of this process's cgroup and its ancestors in bytes, or Infinity. The kernel enforces all of
  * them (cgroups(7)). In v1, `hierarchical_memory_limit` also covers ancestors that a container cannot see.
  */
-export function cgroupMemoryBytes(read: (path: string) => string = readOrEmpty): number {
+export function cgroupMemoryBytes(read = readSystemFile): number {
   const groups = read('/proc/self/cgroup')
   const directories = (mount: string, line: RegExp): string[] => {
     const names = line.exec(groups)?.[1]?.split('/') ?? []

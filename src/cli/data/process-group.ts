@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs'
+import { orElse } from '../../base/index.ts'
 
 /** Whether any process of a POSIX process group has not ended yet. */
 export function isGroupRunning(groupId: number): boolean {
@@ -20,12 +21,4 @@ function readProcessStates(groupId: number): string[] {
     const [state = '', , group] = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
     return group === String(groupId) ? [state] : []
   })
-}
-
-function orElse<Value>(fallback: Value, read: () => Value): Value {
-  try {
-    return read()
-  } catch {
-    return fallback
-  }
 }

@@ -1,4 +1,4 @@
-import { endpointText } from '../../base/index.ts'
+import { endpointText, orElse } from '../../base/index.ts'
 import type { Endpoint } from '../../base/index.ts'
 import { ClusterBinding, createSender } from '../../client/http/index.ts'
 import { cleanText, parseConfig, readTextFile, SETTINGS, show } from '../../config/index.ts'
@@ -144,12 +144,8 @@ export function localUrls(
 }
 
 function listedUrls(readFile: () => string, port: string | undefined): string[] {
-  let text: string
-  try {
-    text = readFile()
-  } catch {
-    return []
-  }
+  const text = orElse(undefined, readFile)
+  if (text === undefined) return []
   const parsed = parseConfig(
     text,
     CONFIG_FILE,

@@ -1,9 +1,8 @@
 import { closeSync, constants, fstatSync, openSync, readdirSync } from 'node:fs'
-import type { BigIntStats } from 'node:fs'
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { PRIVATE_FILE_MODE } from '../../base/index.ts'
+import { orElse, PRIVATE_FILE_MODE } from '../../base/index.ts'
 import { DiskError } from '../../ports/index.ts'
 import { hasCode } from './disk-errors.ts'
 
@@ -63,7 +62,8 @@ export async function claimDirectory(directory: string): Promise<{ readonly rele
 function findCompetingDescriptors(own: number): number[] {
   const { dev, ino } = fstatSync(own, { bigint: true })
   return listDescriptors(own).filter((descriptor) => {
-    const file = descriptor === own ? undefined : statDescriptor(descriptor)
+    // A descriptor may be closed by now, or of a kind that `fstat` rejects.
+    const file = descriptor === own ? undefined : orElse(undefined, () => fstatSync(descriptor, { bigint: true }))
     return file?.ino === ino && file.dev === dev
   })
 }
@@ -76,15 +76,6 @@ function listDescriptors(own: number): number[] {
     if (hasCode(error, 'EMFILE')) throw error
   }
   return Array.from({ length: own + TRIED_DESCRIPTORS }, (_, descriptor) => descriptor)
-}
-
-/** Calls `fstat` on a descriptor. Undefined if the descriptor is closed, or is of a kind that `fstat` rejects. */
-function statDescriptor(descriptor: number): BigIntStats | undefined {
-  try {
-    return fstatSync(descriptor, { bigint: true })
-  } catch {
-    return undefined
-  }
 }
 
 const pidFile = (directory: string): string => join(directory, 'node.pid')

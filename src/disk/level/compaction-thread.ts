@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs'
 import { setPriority } from 'node:os'
 import { isMainThread } from 'node:worker_threads'
+import { orElse } from '../../base/index.ts'
 import type { Database } from './level-entries.ts'
 
 /**
@@ -41,12 +42,6 @@ export async function openWithLowPriorityCompactions(database: Database): Promis
  * The ids of this process's threads, which `setPriority` accepts in place of process ids on Linux. On other systems,
  * the set is empty.
  */
-function threads(): Set<number> {
-  try {
-    return new Set(readdirSync('/proc/self/task').map(Number))
-  } catch {
-    return new Set()
-  }
-}
+const threads = (): Set<number> => new Set(orElse([], () => readdirSync('/proc/self/task')).map(Number))
 
-const since = (before: ReadonlySet<number>): number[] => [...threads()].filter((thread) => !before.has(thread))
+const since = (before: ReadonlySet<number>): number[] => [...threads().difference(before)]

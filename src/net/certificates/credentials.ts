@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
 import { createSecureContext } from 'node:tls'
-import { DecodeError, messageOf } from '../../base/index.ts'
+import { DecodeError, messageOf, orElse } from '../../base/index.ts'
 
 /** The three files of `network.tls`: their paths, or their texts. */
 export interface TlsFiles {
@@ -189,13 +189,7 @@ function parseCertificates(text: string): {
 } {
   const begin = '-----BEGIN CERTIFICATE-----'
   const blocks = text.split(new RegExp(`^${begin}`, 'm')).slice(1)
-  const intact = blocks.flatMap((block) => {
-    try {
-      return [new X509Certificate(begin + block)]
-    } catch {
-      return [] // reported below
-    }
-  })
+  const intact = blocks.flatMap((block) => orElse([], () => new X509Certificate(begin + block)))
   if (/^-----BEGIN TRUSTED CERTIFICATE/m.test(text))
     return { intact, error: 'holds a TRUSTED CERTIFICATE; "openssl x509 -in FILE" prints it as a plain one' }
   if (blocks.length === 0)
@@ -223,9 +217,5 @@ function parsePrivateKey(text: string): KeyObject | string {
     return 'is not PEM, or holds no private key: it needs a line such as "-----BEGIN PRIVATE KEY-----"'
   if (/BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED/.test(text))
     return 'needs a passphrase; "openssl pkey -in FILE" prints the key without one'
-  try {
-    return createPrivateKey(text)
-  } catch {
-    return 'holds a key that is damaged or cut short; copy the file again'
-  }
+  return orElse('holds a key that is damaged or cut short; copy the file again', () => createPrivateKey(text))
 }

@@ -1,22 +1,15 @@
 import { networkInterfaces } from 'node:os'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
-import { isLoopbackMultiaddr } from '../../base/index.ts'
+import { isLoopbackMultiaddr, orElse } from '../../base/index.ts'
 import type { Multiaddr, PeerId } from '../../base/index.ts'
 import { MULTIADDR_COUNT_MAX, MULTIADDR_SIZE_BYTES_MAX } from '../../../protocols/index.ts'
 
 /** Longer texts are not accepted as addresses. */
 const MULTIADDR_CHARS_MAX = 512
 
-/** Parses a multiaddr. Returns undefined if the text is not one. */
-export function parseMultiaddr(text: string): Libp2pMultiaddr | undefined {
-  if (text.length > MULTIADDR_CHARS_MAX) return undefined
-  try {
-    return multiaddr(text)
-  } catch {
-    return undefined
-  }
-}
+export const parseMultiaddr = (text: string): Libp2pMultiaddr | undefined =>
+  text.length > MULTIADDR_CHARS_MAX ? undefined : orElse(undefined, () => multiaddr(text))
 
 /** The peer in an address's last `/p2p/…`, or undefined if the address names no peer. */
 export const peerOfMultiaddr = (address: Libp2pMultiaddr): string | undefined =>

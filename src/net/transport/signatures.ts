@@ -2,7 +2,7 @@ import { createPrivateKey, createPublicKey, sign, verify } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
 import { peerIdFromString } from '@libp2p/peer-id'
 import type { PrivateKey } from '@libp2p/interface'
-import { assert } from '../../base/index.ts'
+import { assert, orElse } from '../../base/index.ts'
 import type { PeerId, Signatures } from '../../base/index.ts'
 
 /**
@@ -50,11 +50,8 @@ export function createSignatures(privateKey: PrivateKey): Signatures {
 
 /** The Ed25519 key in a peer id, or undefined if the id has none. */
 function publicKeyOf(peer: PeerId): KeyObject | undefined {
-  try {
-    const id = peerIdFromString(peer)
-    if (id.type !== 'Ed25519') return undefined
-    return createPublicKey({ key: Buffer.concat([SPKI_HEAD, id.publicKey.raw]), format: 'der', type: 'spki' })
-  } catch {
-    return undefined // valid base58, but without a key
-  }
+  const id = orElse(undefined, () => peerIdFromString(peer)) // it may be valid base58 without a key
+  if (id?.type !== 'Ed25519') return undefined
+  const key = Buffer.concat([SPKI_HEAD, id.publicKey.raw])
+  return orElse(undefined, () => createPublicKey({ key, format: 'der', type: 'spki' }))
 }
