@@ -164,14 +164,8 @@ async function makeFirstWrite(
   disk.reopenWhenFull((isAway) => {
     if (isAway) log.warn('there was no disk space for a write: the database is being reopened', { directory })
   })
-  const giveUp = setTimeout(() => {
-    disk.stopWaitingForSpace()
-  }, SPACE_WAIT_MS_MAX)
-  try {
-    await writeDurably(disk, operations)
-  } finally {
-    clearTimeout(giveUp)
-  }
+  using _giveUp = setTimeout(() => disk.stopWaitingForSpace(), SPACE_WAIT_MS_MAX)
+  await writeDurably(disk, operations)
 }
 
 export function writeDurably(disk: Disk, operations: readonly DiskOperation[]): Promise<void> {

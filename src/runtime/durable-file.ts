@@ -5,12 +5,8 @@ import { PRIVATE_DIRECTORY_MODE, PRIVATE_FILE_MODE } from '../base/index.ts'
 /** Makes a directory's entries durable: syncing a new file does not make its name durable. */
 export async function syncDirectory(directory: string): Promise<void> {
   if (process.platform === 'win32') return // Windows cannot open directories, and NTFS journals their entries
-  const handle = await open(directory, 'r')
-  try {
-    await handle.sync()
-  } finally {
-    await handle.close()
-  }
+  await using handle = await open(directory, 'r')
+  await handle.sync()
 }
 
 /**

@@ -17,7 +17,7 @@ export function findWorkerFlags(): string[] {
   return ['--require', hook, ...(existsSync(loader) ? ['--no-warnings', '--experimental-loader', loader.href] : [])]
 }
 
-/** Implements `sync` and `datasync` in Yarn's replacement of `FileHandle`, where they only throw. */
+/** Implements `sync` and `datasync` in Yarn's replacement of `FileHandle`, where they only throw, and its disposal. */
 export async function polyfillFileSync(): Promise<void> {
   if (process.versions['pnp'] === undefined) return
   const handle = await open(process.execPath) // the class is reachable only through an instance
@@ -27,6 +27,9 @@ export async function polyfillFileSync(): Promise<void> {
   }
   prototype.datasync = function () {
     return promisify(fdatasync)(this.fd)
+  }
+  prototype[Symbol.asyncDispose] ??= function (this: FileHandle) {
+    return this.close()
   }
   await handle.close()
 }

@@ -219,11 +219,8 @@ function spawnCommand(
   if (hasGroups) followTerminal(signal)
   const stop = async (graceMs: number): Promise<void> => {
     signal('SIGTERM')
-    const kill = setTimeout(() => {
-      signal('SIGKILL')
-    }, graceMs)
+    using _kill = setTimeout(signal, graceMs, 'SIGKILL')
     await ended
-    clearTimeout(kill)
   }
   return { ended, signal, stop }
 }

@@ -64,12 +64,8 @@ export class BallastFile {
     const chunk = Buffer.allocUnsafe(CHUNK_BYTES)
     randomFillSync(chunk) // a file system with compression would store zeros without using space
     try {
-      const file = await open(this.#path, 'a', PRIVATE_FILE_MODE)
-      try {
-        for (; this.#sizeBytes < sizeBytes; this.#sizeBytes += CHUNK_BYTES) await file.writeFile(chunk)
-      } finally {
-        await file.close()
-      }
+      await using file = await open(this.#path, 'a', PRIVATE_FILE_MODE)
+      for (; this.#sizeBytes < sizeBytes; this.#sizeBytes += CHUNK_BYTES) await file.writeFile(chunk)
     } catch {
       this.#sizeBytes += CHUNK_BYTES // a part of the last chunk may be in the file
       await this.release(beforeBytes)

@@ -84,21 +84,14 @@ async function findExistingAncestor(path: string): Promise<string> {
 
 async function timeSyncs(directory: string): Promise<number[]> {
   const path = join(directory, `.gokeydb-doctor-${process.pid}`)
-  const file = await open(path, 'wx', PRIVATE_FILE_MODE)
-  try {
-    await rm(path) // unlinked while open, so a killed process leaves no file
-    const times: number[] = []
-    for (
-      const untilMs = performance.now() + PROBE_MS_MAX;
-      times.length < PROBE_WRITES && performance.now() < untilMs;
-    ) {
-      const beganMs = performance.now()
-      await file.write(Buffer.alloc(PROBE_BYTES, 1))
-      await file.datasync()
-      times.push(performance.now() - beganMs)
-    }
-    return times.sort((a, b) => a - b)
-  } finally {
-    await file.close()
+  await using file = await open(path, 'wx', PRIVATE_FILE_MODE)
+  await rm(path) // unlinked while open, so a killed process leaves no file
+  const times: number[] = []
+  for (const untilMs = performance.now() + PROBE_MS_MAX; times.length < PROBE_WRITES && performance.now() < untilMs;) {
+    const beganMs = performance.now()
+    await file.write(Buffer.alloc(PROBE_BYTES, 1))
+    await file.datasync()
+    times.push(performance.now() - beganMs)
   }
+  return times.sort((a, b) => a - b)
 }

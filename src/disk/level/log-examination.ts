@@ -36,10 +36,6 @@ export async function examineLog(dataDirectory: string): Promise<LogExamination>
 
 /** Reads a segment's first record header, padded with zeros if the file is shorter. */
 async function readHeader(path: string): Promise<Buffer> {
-  const file = await open(path, 'r+')
-  try {
-    return (await file.read(Buffer.alloc(HEADER_BYTES), 0, HEADER_BYTES, 0)).buffer
-  } finally {
-    await file.close()
-  }
+  await using file = await open(path, 'r+')
+  return (await file.read(Buffer.alloc(HEADER_BYTES), 0, HEADER_BYTES, 0)).buffer
 }

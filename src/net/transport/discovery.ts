@@ -116,16 +116,12 @@ export class DhtDiscovery {
    */
   async *#withTimeout<T>(search: (signal: AbortSignal) => AsyncIterable<T>): AsyncGenerator<T> {
     const controller = new AbortController()
-    const timer = setTimeout(() => {
-      controller.abort()
-    }, this.#host.limits.lookupTimeoutMs)
-    timer.unref()
+    using _timer = setTimeout(() => controller.abort(), this.#host.limits.lookupTimeoutMs).unref()
     this.#searches.add(controller)
     if (this.#isStopped) controller.abort()
     try {
       yield* search(controller.signal)
     } finally {
-      clearTimeout(timer)
       this.#searches.delete(controller)
     }
   }

@@ -162,14 +162,10 @@ async function create(file: string): Promise<Identity> {
   const directory = dirname(file)
   try {
     await mkdir(directory, { recursive: true, mode: PRIVATE_DIRECTORY_MODE })
-    const handle = await open(temporaryFile(file), 'w', PRIVATE_FILE_MODE)
-    try {
-      await handle.chmod(PRIVATE_FILE_MODE) // an existing file keeps its old mode
-      await handle.writeFile(privateKeyToProtobuf(identity.privateKey))
-      await handle.sync()
-    } finally {
-      await handle.close()
-    }
+    await using handle = await open(temporaryFile(file), 'w', PRIVATE_FILE_MODE)
+    await handle.chmod(PRIVATE_FILE_MODE) // an existing file keeps its old mode
+    await handle.writeFile(privateKeyToProtobuf(identity.privateKey))
+    await handle.sync()
     await syncDirectory(directory)
   } catch (cause) {
     throw notWritten(file, cause)

@@ -11,14 +11,14 @@ import { decodeFrames } from './frame-decoder.ts'
 import type { TransportLimits } from './options.ts'
 import type { SnapshotThrottle } from './snapshot-throttle.ts'
 import { RESPONSE_FAILED, RESPONSE_OK, REASON_BYTES_MAX } from './snapshot-sender.ts'
-import { Watchdog } from './watchdog.ts'
 
 interface InboundSnapshot {
   readonly number: number
   readonly stream: Stream
   readonly source: StreamSource
   readonly frames: AsyncGenerator<Uint8Array, void, undefined>
-  readonly watchdog: Watchdog
+  /** Fails the snapshot, unless progress refreshes it in time. */
+  readonly watchdog: NodeJS.Timeout
   /** Number of requested frames that are not delivered yet. */
   wanted: number
   pumping: boolean
@@ -75,15 +75,16 @@ export class SnapshotReceiver {
       stream,
       source,
       frames: this.#throttle.pass(pipe(source, decodeFrames(SNAPSHOT_FRAME_SIZE_BYTES_MAX))),
-      watchdog: new Watchdog(snapshotStallMs, () => {
-        this.#fail(snapshot, `no progress for ${snapshotStallMs} ms`)
-      }),
+      watchdog: setTimeout(
+        () => this.#fail(snapshot, `no progress for ${snapshotStallMs} ms`),
+        snapshotStallMs
+      ).unref(),
       wanted: 0,
       pumping: false
     }
     this.#snapshots.set(number, snapshot)
     stream.addEventListener('message', () => {
-      snapshot.watchdog.touch()
+      snapshot.watchdog.refresh()
     })
     stream.addEventListener('close', (event) => {
       this.#fail(snapshot, event.error?.message ?? 'the connection closed before the end')
@@ -98,7 +99,7 @@ export class SnapshotReceiver {
   next(number: number): void {
     const snapshot = this.#snapshots.get(number)
     if (snapshot === undefined) return
-    snapshot.watchdog.touch()
+    snapshot.watchdog.refresh()
     snapshot.wanted++
     if (!snapshot.pumping) void this.#pump(snapshot)
   }
@@ -171,7 +172,7 @@ export class SnapshotReceiver {
 
   #forget(snapshot: InboundSnapshot): void {
     this.#snapshots.delete(snapshot.number)
-    snapshot.watchdog.stop()
+    clearTimeout(snapshot.watchdog)
     snapshot.source.detach()
   }
 }

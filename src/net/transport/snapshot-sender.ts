@@ -7,7 +7,6 @@ import { toError } from './errors.ts'
 import { FrameQueue } from './frame-queue.ts'
 import { toSink } from './snapshot-sink.ts'
 import type { WriteScheduler } from './write-scheduler.ts'
-import { Watchdog } from './watchdog.ts'
 
 /**
  * How a snapshot stream ends: the sender closes its writing end after the last frame. The receiver responds with one
@@ -31,28 +30,19 @@ export async function sendSnapshot(
   stallMs: number
 ): Promise<void> {
   const response = new SnapshotAckReader(stream)
-  const watchdog = new Watchdog(stallMs, () => {
-    stream.abort(new Error(`no progress for ${stallMs} ms`))
-  })
+  using watchdog = setTimeout(() => stream.abort(new Error(`no progress for ${stallMs} ms`)), stallMs).unref()
   try {
-    const sent = pipe(
-      frames,
-      lengthPrefixed(() => {
-        watchdog.touch()
-      }),
-      toSink(stream, writeScheduler, stallMs)
-    )
+    const chunks = lengthPrefixed(() => watchdog.refresh())
+    const sent = pipe(frames, chunks, toSink(stream, writeScheduler, stallMs))
     // A response that arrives before the last frame was sent is a rejection. Fail with its reason, which says more than
     // the error from the stream reset that follows.
-    await Promise.race([sent, response.failure])
-    watchdog.touch()
+    await Promise.race([sent, response.received.then(() => sent)])
+    watchdog.refresh()
     await response.received
   } catch (error) {
     const failure = response.reason ?? toError(error)
     stream.abort(failure)
     throw failure
-  } finally {
-    watchdog.stop()
   }
 }
 
@@ -84,8 +74,6 @@ function lengthPrefixed(
 class SnapshotAckReader {
   /** Resolves once the receiver has acknowledged the complete snapshot. */
   readonly received: Promise<void>
-  /** A promise that rejects when `received` does, but never resolves. It is raced against sending. */
-  readonly failure: Promise<never>
   /** The error that the receiver reported when it aborted the snapshot transfer, if it did. */
   reason: Error | undefined
 
@@ -105,9 +93,5 @@ class SnapshotAckReader {
         reject(this.reason ?? event.error ?? new Error('the connection closed before the receiver confirmed the end'))
       })
     })
-    this.failure = new Promise((_resolve, reject) => {
-      this.received.catch(reject)
-    })
-    this.failure.catch(() => {}) // the error is handled through `received`
   }
 }

@@ -145,9 +145,8 @@ const CANNOT_SYNC: readonly unknown[] = ['EACCES', 'EPERM', 'EISDIR', 'EINVAL', 
 
 /** Fsyncs the backup's directory, where possible, so that the rename is durable. @throws {BackupError} */
 export async function syncName({ path }: Pick<Target, 'path'>): Promise<void> {
-  let directory: FileHandle | undefined
   try {
-    directory = await open(dirname(path), 'r')
+    await using directory = await open(dirname(path), 'r')
     await directory.sync()
   } catch (cause) {
     if (CANNOT_SYNC.includes((cause as NodeJS.ErrnoException).code)) return
@@ -155,7 +154,5 @@ export async function syncName({ path }: Pick<Target, 'path'>): Promise<void> {
       `${path} is complete and has replaced any older file, but may not survive a crash: its directory cannot be synced: ${messageOf(cause)}`,
       { cause }
     )
-  } finally {
-    await directory?.close()
   }
 }
