@@ -1,7 +1,7 @@
 import { networkInterfaces } from 'node:os'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
-import { isLoopbackMultiaddr, orElse } from '../../base/index.ts'
+import { isLoopbackMultiaddr, orElse, withoutPeer } from '../../base/index.ts'
 import type { Multiaddr, PeerId } from '../../base/index.ts'
 import { MULTIADDR_COUNT_MAX, MULTIADDR_SIZE_BYTES_MAX } from '../../../protocols/index.ts'
 
@@ -20,7 +20,7 @@ export const relayOfMultiaddr = (address: Libp2pMultiaddr): PeerId | undefined =
   /\/p2p\/([^/]+)\/p2p-circuit/.exec(address.toString())?.[1] as PeerId | undefined
 
 /** An address as text, without its `/p2p/…`. */
-export const bareText = (address: Libp2pMultiaddr): string => address.toString().replace(/\/p2p\/[^/]*$/, '')
+export const bareText = (address: Libp2pMultiaddr): string => withoutPeer(toMultiaddr(address))
 
 /** Converts libp2p's multiaddr object to this project's `Multiaddr`, which is a string. */
 export const toMultiaddr = (address: Libp2pMultiaddr): Multiaddr => address.toString() as Multiaddr

@@ -100,11 +100,9 @@ export class Dialer {
    * different machines can have the same address (such as Docker's 172.17.0.1).
    */
   #pendingTo(expectedPeer: string | undefined, addresses: ReadonlySet<string>): PendingDial | undefined {
-    for (const dial of this.#pending) {
-      if (expectedPeer !== undefined && dial.expectedPeer !== undefined && expectedPeer !== dial.expectedPeer) continue
-      for (const address of addresses) if (dial.addresses.has(address)) return dial
-    }
-    return undefined
+    const mayBeSame = ({ expectedPeer: other }: PendingDial): boolean =>
+      other === undefined || expectedPeer === undefined || other === expectedPeer
+    return this.#pending.values().find((dial) => mayBeSame(dial) && !dial.addresses.isDisjointFrom(addresses))
   }
 
   async #enqueue(addresses: Libp2pMultiaddr[], onSilent?: OnSilent): Promise<Connection> {

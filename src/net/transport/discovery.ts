@@ -145,10 +145,8 @@ export class DhtDiscovery {
     // Report new addresses first, because a peer is only looked up when it is unreachable at the known ones.
     const stored = new Set((await this.#host.storedAddresses(peer)).map(String))
     const addresses = addressesOfPeer(peer, [...found], limits.addressesPerPeerMax)
-    this.#report(peer, [
-      ...addresses.filter((each) => !stored.has(each.toString())),
-      ...addresses.filter((each) => stored.has(each.toString()))
-    ])
+    const { old = [], fresh = [] } = Object.groupBy(addresses, (each) => (stored.has(String(each)) ? 'old' : 'fresh'))
+    this.#report(peer, [...fresh, ...old])
   }
 
   #scheduleRound(delayMs: number): void {

@@ -41,7 +41,7 @@ export function encrypter(
     if (fallback === undefined) return first
     const second = noise({ prologueBytes: fallback })(components)
     const fallbackAddresses = new Set<string>()
-    const withFallback: ConnectionEncrypter = {
+    return {
       protocol: first.protocol,
       secureInbound: async (connection, options) => await first.secureInbound(connection, options),
       secureOutbound: async (connection, options) => {
@@ -58,7 +58,6 @@ export function encrypter(
         }
       }
     }
-    return withFallback
   }
 }
 

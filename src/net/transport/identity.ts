@@ -1,4 +1,4 @@
-import { createPrivateKey, createPublicKey } from 'node:crypto'
+import { createPublicKey } from 'node:crypto'
 import { chmod, mkdir, open, readFile, rename, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyFromRaw, privateKeyToProtobuf } from '@libp2p/crypto/keys'
@@ -9,6 +9,7 @@ import type { Logger, PeerId } from '../../base/index.ts'
 import { START_AS_NEW_NODE } from '../../ports/index.ts'
 import { syncDirectory } from '../../runtime/durable-file.ts'
 import { TransportError } from './errors.ts'
+import { privateKeyOf, SEED_BYTES } from './signatures.ts'
 
 /** A node's key pair and the peer id derived from it. */
 export interface Identity {
@@ -30,9 +31,6 @@ export interface Identity {
 export const IDENTITY_FILE = 'identity.key'
 /** Size of an Ed25519 private key in libp2p's protobuf: type, length, 32 bytes of seed and 32 of public key. */
 const IDENTITY_BYTES = 68
-const SEED_BYTES = 32
-/** The bytes before the seed in an Ed25519 private key in PKCS #8 format (RFC 8410, section 7). */
-const PKCS8_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 /**
  * Reads the identity in `file`. If there is none, creates one and writes it durably to a temporary file that only the
@@ -142,8 +140,7 @@ function parse(file: string, content: Buffer): PrivateKey {
  * Derives the Ed25519 public key with OpenSSL, because libp2p's JavaScript implementation would delay startup by 45 ms.
  */
 function derivePublicKey(seed: Uint8Array): Buffer {
-  const privateKey = createPrivateKey({ key: Buffer.concat([PKCS8_HEAD, seed]), format: 'der', type: 'pkcs8' })
-  return createPublicKey(privateKey).export({ format: 'der', type: 'spki' }).subarray(-SEED_BYTES)
+  return createPublicKey(privateKeyOf(seed)).export({ format: 'der', type: 'spki' }).subarray(-SEED_BYTES)
 }
 
 async function restrictPermissions(file: string, logger: Logger): Promise<void> {

@@ -29,14 +29,7 @@ export class EventLoopIdleWaiter {
   /** The start time of the event loop turn whose duration is being measured, to see whether the node is idle. */
   #turnMs = NaN
 
-  constructor(
-    loop: Loop = {
-      nowMs: () => performance.now(),
-      nextTurn: (call) => {
-        setImmediate(call)
-      }
-    }
-  ) {
+  constructor(loop: Loop = { nowMs: () => performance.now(), nextTurn: setImmediate }) {
     this.#loop = loop
   }
 
@@ -52,22 +45,17 @@ export class EventLoopIdleWaiter {
       // Do not measure the current turn of the event loop. It may have begun long ago and may already have handled its
       // I/O, so it could look idle although it was not.
       this.#turnMs = NaN
-      this.#loop.nextTurn(() => {
-        this.#check()
-      })
+      this.#loop.nextTurn(this.#check)
     })
   }
 
-  #check(): void {
+  readonly #check = (): void => {
     const nowMs = this.#loop.nowMs()
     if (nowMs - this.#turnMs <= EMPTY_TURN_MS || nowMs >= this.#untilMs) {
       this.#untilMs = nowMs + WAIT_MS_MAX
       this.#waiting.shift()?.()
     }
     this.#turnMs = nowMs
-    if (this.#waiting.length > 0)
-      this.#loop.nextTurn(() => {
-        this.#check()
-      })
+    if (this.#waiting.length > 0) this.#loop.nextTurn(this.#check)
   }
 }

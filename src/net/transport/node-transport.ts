@@ -283,26 +283,14 @@ export class NodeTransport implements Libp2pTransport {
     done: (error: string | undefined) => void,
     isUrgent = (): boolean => false
   ): void {
-    this.#sendSnapshot(peer, frames, isUrgent)
-      .then(
-        () => {
-          this.#counters.snapshotsSent++
-          return undefined
-        },
-        (error: unknown) => {
-          this.#counters.snapshotsFailed++
-          return messageOf(error)
-        }
-      )
-      .then(
-        (error) => {
-          if (this.#stopped === undefined)
-            this.#guard(() => {
-              done(error)
-            })
-        },
-        () => {}
-      )
+    const finish = (counter: 'snapshotsSent' | 'snapshotsFailed', error?: string): void => {
+      this.#counters[counter]++
+      if (this.#stopped === undefined) this.#guard(() => done(error))
+    }
+    this.#sendSnapshot(peer, frames, isUrgent).then(
+      () => finish('snapshotsSent'),
+      (error: unknown) => finish('snapshotsFailed', messageOf(error))
+    )
   }
 
   snapshotNext(stream: number): void {

@@ -1,5 +1,5 @@
 import type { PrivateKey } from '@libp2p/interface'
-import type { Logger, Multiaddr, PeerId } from '../../base/index.ts'
+import type { Logger } from '../../base/index.ts'
 import { channelLimits, snapshotLimits } from '../../ports/index.ts'
 import type { NetworkIsolator } from './network-isolator.ts'
 
@@ -23,8 +23,6 @@ export interface TransportOptions {
   readonly fallback?: { readonly secret: string | undefined } | undefined
   /** The cluster's name. Used only in log messages. */
   readonly clusterName: string
-  /** The addresses of peers, remembered from an earlier run of this node. */
-  readonly knownPeers?: ReadonlyMap<PeerId, readonly Multiaddr[]>
   readonly logger: Logger
   /**
    * Whether the disk has a backlog of work (`NodeDisk.isBehind`). Incoming Raft snapshots wait while this returns true.

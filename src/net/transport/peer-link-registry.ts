@@ -112,12 +112,9 @@ export class PeerLinkRegistry implements LinkHost {
   }
 
   #freeCapacity(): boolean {
-    for (const link of this.#links.values()) {
-      if (!link.idle) continue
-      this.forget(link)
-      return true
-    }
-    return false
+    const idle = this.#links.values().find((link) => link.idle)
+    if (idle !== undefined) this.forget(idle)
+    return idle !== undefined
   }
 
   /** The bytes and the limit of the send queue that is nearest to its limit. */

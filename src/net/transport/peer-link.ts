@@ -149,8 +149,7 @@ export class PeerLink implements ChannelHost {
   }
 
   get #directConnection(): Connection | undefined {
-    for (const connection of this.#connections) if (connection.direct && connection.status === 'open') return connection
-    return undefined
+    return this.#connections.values().find(({ direct, status }) => direct && status === 'open')
   }
 
   /**

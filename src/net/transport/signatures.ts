@@ -11,7 +11,10 @@ import type { PeerId, Signatures } from '../../base/index.ts'
  */
 const PKCS8_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex')
 const SPKI_HEAD = Buffer.from('302a300506032b6570032100', 'hex')
-const SEED_SIZE_BYTES = 32
+export const SEED_BYTES = 32
+
+export const privateKeyOf = (seed: Uint8Array): KeyObject =>
+  createPrivateKey({ key: Buffer.concat([PKCS8_HEAD, seed]), format: 'der', type: 'pkcs8' })
 /**
  * Maximum number of cached keys: one for each member of the largest possible cluster. A higher value needs more memory;
  * with a lower one, keys are parsed again more often (some 20 µs each).
@@ -25,24 +28,13 @@ const KEY_COUNT_MAX = 1024
  */
 export function createSignatures(privateKey: PrivateKey): Signatures {
   assert(privateKey.type === 'Ed25519', "a node's identity is an Ed25519 key")
-  const own = createPrivateKey({
-    key: Buffer.concat([PKCS8_HEAD, privateKey.raw.subarray(0, SEED_SIZE_BYTES)]),
-    format: 'der',
-    type: 'pkcs8'
-  })
+  const own = privateKeyOf(privateKey.raw.subarray(0, SEED_BYTES))
   const keys = new Map<PeerId, KeyObject | undefined>()
-  const keyOf = (peer: PeerId): KeyObject | undefined => {
-    if (keys.has(peer)) return keys.get(peer)
-    const [oldest] = keys.keys()
-    if (keys.size >= KEY_COUNT_MAX && oldest !== undefined) keys.delete(oldest)
-    const key = publicKeyOf(peer)
-    keys.set(peer, key)
-    return key
-  }
   return {
     sign: (statement) => new Uint8Array(sign(null, statement, own)),
     verify: (peer, statement, signature) => {
-      const key = keyOf(peer)
+      const key = keys.getOrInsertComputed(peer, publicKeyOf)
+      if (keys.size > KEY_COUNT_MAX) keys.delete(keys.keys().next().value!)
       return key !== undefined && verify(null, statement, key, signature)
     }
   }

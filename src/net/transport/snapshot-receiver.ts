@@ -59,14 +59,8 @@ export class SnapshotReceiver {
    */
   accept(stream: Stream, peer: PeerId, isTrusted: boolean): void {
     if (stream.status !== 'open') return
-    if (!isTrusted) {
-      reject(stream, 'the sender is not accepted here')
-      return
-    }
-    if (this.#snapshots.size >= this.#limits.snapshotsMax) {
-      reject(stream, 'too many snapshots at once')
-      return
-    }
+    if (!isTrusted) return reject(stream, 'the sender is not accepted here')
+    if (this.#snapshots.size >= this.#limits.snapshotsMax) return reject(stream, 'too many snapshots at once')
     const number = ++this.#lastNumber
     const source = new StreamSource(stream)
     const { snapshotStallMs } = this.#limits

@@ -32,15 +32,8 @@ export async function awaitPeersRead(connections: readonly Connection[], timeout
   const written = connections.filter(({ streams }) =>
     streams.some(({ direction, protocol }) => direction === 'outbound' && protocol.startsWith('/gokeydb/'))
   )
-  await Promise.all(
-    written.map(async (connection) => {
-      try {
-        await waitAtMost(timeoutMs, roundTrip(connection, timeoutMs))
-      } catch {
-        // Ignore the error: the connection has closed, so there is nothing to wait for.
-      }
-    })
-  )
+  // A connection that has closed has nothing to wait for.
+  await Promise.allSettled(written.map((connection) => waitAtMost(timeoutMs, roundTrip(connection, timeoutMs))))
 }
 
 /**
@@ -84,13 +77,8 @@ function roundTrip(connection: Connection, timeoutMs: number): Promise<void> {
 
 async function sendPing(connection: Connection, timeoutMs: number): Promise<void> {
   const stream = await connection.newStream(PING_PROTOCOL, { signal: AbortSignal.timeout(timeoutMs) })
-  await new Promise<void>((resolve) => {
-    stream.addEventListener('message', () => {
-      resolve()
-    })
-    stream.addEventListener('close', () => {
-      resolve()
-    })
+  await new Promise((resolve) => {
+    for (const type of ['message', 'close'] as const) stream.addEventListener(type, resolve)
     stream.send(new Uint8Array(PING_BYTES))
   })
   stream.abort(new Error('the ping was acknowledged')) // frees the connection's only ping stream
@@ -116,6 +104,6 @@ export const hasOwnStreams = ({ streams }: Connection): boolean =>
 /** Waits for the work, but for at most `timeoutMs`. */
 export async function waitAtMost(timeoutMs: number, work: void | Promise<unknown>): Promise<void> {
   const timeout = Promise.withResolvers<void>()
-  const timer = setTimeout(timeout.resolve, timeoutMs)
-  await Promise.race([work, timeout.promise]).finally(() => clearTimeout(timer))
+  using _timer = setTimeout(timeout.resolve, timeoutMs)
+  await Promise.race([work, timeout.promise])
 }

@@ -58,7 +58,6 @@ export async function createTransport(
   })
   const transport = new NodeTransport(node, limits, options, ownAddresses, onInput)
   await transport.start()
-  for (const [peer, addresses] of options.knownPeers ?? []) transport.setAddresses(peer, addresses)
   options.logger.info('listening for other nodes', {
     cluster: options.clusterName,
     peer: self,

@@ -31,18 +31,12 @@ export function encodeHeader({ type, flags, streamId, length }: Header): Buffer 
   return bytes
 }
 
-const decodeHeader = (bytes: Uint8Array): Header => ({
+const decodeHeader = (bytes: Buffer): Header => ({
   type: bytes[1]!,
-  flags: (bytes[2]! << 8) | bytes[3]!,
-  streamId: uint32At(bytes, 4),
-  length: uint32At(bytes, 8)
+  flags: bytes.readUInt16BE(2),
+  streamId: bytes.readUInt32BE(4),
+  length: bytes.readUInt32BE(8)
 })
-
-function uint32At(bytes: Uint8Array, at: number): number {
-  let value = 0
-  for (let index = at; index < at + 4; index++) value = value * 256 + bytes[index]!
-  return value
-}
 
 /** For each frame, `begin` is called, then `data` for each chunk of its content, and then `end`. */
 export interface FrameListener {
