@@ -7,6 +7,7 @@ import { runJob } from '../core/redis/index.ts'
 import type { JobServer, ProgramJob } from '../core/redis/index.ts'
 import { LuaEngine } from '../lua/index.ts'
 import { anonymousMemoryBytes } from '../runtime/index.ts'
+import { heapUsedBytes } from '../runtime/memory-guard.ts'
 import { CallChannel, memoryExceeded, nodeMemoryExceeded, timeExceeded } from './program-channel.ts'
 import type { ProgramLimits, ProgramWorkerData, WorkerNotice } from './program-channel.ts'
 
@@ -35,24 +36,18 @@ function findLimits({ msMax, bytesMax }: ProgramLimits): ProgramLimits {
 const limits = findLimits(data)
 post(limits)
 
-/** Returns the bytes used by this thread's objects and buffers, including garbage. */
-function measureMemory(): number {
-  const { used_heap_size: objectBytes, external_memory: bufferBytes } = getHeapStatistics()
-  return objectBytes + bufferBytes
-}
-
 parentPort!.on('message', (job: ProgramJob) => {
   const deadlineMs = performance.now() + limits.msMax
   const checkLimits = (): void => {
     if (performance.now() > deadlineMs) throw timeExceeded(limits)
-    const usedBytes = measureMemory() + scripts.grownBytes
+    const usedBytes = heapUsedBytes() + scripts.grownBytes
     if (usedBytes > limits.bytesMax) throw memoryExceeded(limits)
     // The rest of the node may be above its budgets, for example because the allocator keeps freed memory.
     if (data.processBytesMax === undefined || usedBytes <= LEFT_SHARE_MAX * limits.bytesMax) return
     if ((anonymousMemoryBytes() ?? 0) > data.processBytesMax - HEADROOM_BYTES) throw nodeMemoryExceeded()
   }
   const result = runJob(job, serve, { bucketOf, tagOf, scripts, checkLimits, memoryBytesMax: limits.bytesMax })
-  const isReusable = measureMemory() <= LEFT_SHARE_MAX * limits.bytesMax
+  const isReusable = heapUsedBytes() <= LEFT_SHARE_MAX * limits.bytesMax
   // The process keeps the heap pages of a thread that ends, unless this kind of collection has released them. `gc`
   // exists if the node has a memory limit (`guardMemory`).
   if (!isReusable) globalThis.gc?.({ type: 'major', execution: 'sync', flavor: 'last-resort' })

@@ -158,7 +158,8 @@ async function open(
   const api = createDeferredApi(() => driver)
   const scripts = new LuaEngine(() => performance.now(), budgets?.inlineScriptBytesMax)
   const connections = connectionLimits(budgets, log)
-  const isolator = settings.canBeCut === true ? new NetworkIsolator() : settings.lab && cableOf(settings.lab)
+  const isolator = settings.canBeCut === true || settings.lab !== undefined ? new NetworkIsolator() : undefined
+  if (settings.lab !== undefined) settings.lab.onCut = (isCut) => isolator?.setIsolated(isCut)
   const clients = await openClientPorts(
     settings,
     {
@@ -299,14 +300,6 @@ const holdingTurns =
       log.warn('there was no disk space for a write, or a table was corrected: the database is being reopened')
     scheduler.hold(isAway)
   }
-
-function cableOf(lab: LabRelay): NetworkIsolator {
-  const cable = new NetworkIsolator()
-  lab.onCut = (isCut) => {
-    cable.setIsolated(isCut)
-  }
-  return cable
-}
 
 /** Stops the node gracefully (`GracefulShutdown`), and then closes its ports and its disk. */
 async function stopNode(driver: NodeDriver, clients: ClientPorts, undo: Undo, log: Logger): Promise<void> {

@@ -1,5 +1,5 @@
 import { writeSync } from 'node:fs'
-import { escapeControls } from '../base/index.ts'
+import { escapeControls, silentLogger } from '../base/index.ts'
 import type { LogFields, Logger } from '../base/index.ts'
 
 const LEVELS = ['debug', 'info', 'warn', 'error'] as const
@@ -71,7 +71,7 @@ export function createLogger({ level, stream, format = 'json' }: LoggerOptions):
   const least = level === 'silent' ? LEVELS.length : LEVELS.indexOf(level)
   let linesLost = 0
   const writer = (own: WrittenLevel): Logger[WrittenLevel] => {
-    if (LEVELS.indexOf(own) < least) return ignore
+    if (LEVELS.indexOf(own) < least) return silentLogger[own]
     return (msg, fields) => {
       try {
         stream.write(`${escapeControls(lineOf(own, msg, linesLost > 0 ? { ...fields, linesLost } : fields))}\n`)
@@ -111,5 +111,3 @@ function textLine(level: WrittenLevel, msg: string, fields: LogFields = {}): str
   // A stack trace keeps its lines. They are indented, so that no field can pass for a line of the log.
   return line.replaceAll('\n', '\n    ')
 }
-
-function ignore(): void {}

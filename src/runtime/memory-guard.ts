@@ -97,6 +97,12 @@ export class MemoryGuard implements MemoryGauge {
   }
 }
 
+/** The bytes of this thread's objects and buffers, including garbage. */
+export function heapUsedBytes(): number {
+  const { used_heap_size: objectBytes, external_memory: bufferBytes } = getHeapStatistics()
+  return objectBytes + bufferBytes
+}
+
 /**
  * Runs a `MemoryGuard` until the process ends. This changes V8's flags, so only the owner of the process may call it.
  */
@@ -105,21 +111,8 @@ export function guardMemory(limits: HeapLimits): MemoryGauge {
   setFlagsFromString('--no-concurrent-array-buffer-sweeping')
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as (options?: { readonly type: 'minor' }) => void
-  const guard = new MemoryGuard(
-    {
-      usedBytes: () => {
-        const { used_heap_size: objectBytes, external_memory: bufferBytes } = getHeapStatistics()
-        return objectBytes + bufferBytes
-      },
-      collectYoung: () => {
-        collect({ type: 'minor' })
-      },
-      collectAll: () => {
-        collect()
-      }
-    },
-    limits
-  )
+  const heap = { usedBytes: heapUsedBytes, collectYoung: () => collect({ type: 'minor' }), collectAll: () => collect() }
+  const guard = new MemoryGuard(heap, limits)
   const check = (): void => {
     setTimeout(check, guard.check()).unref()
   }
