@@ -1,8 +1,9 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { PassThrough } from 'node:stream'
 import { parseCommandLine } from '../../src/cli/index.ts'
-import { LineSplitter } from '../../src/cli/local/lines.ts'
+import { splitLines } from '../../src/cli/local/lines.ts'
 import { resolveLocal } from '../../src/cli/local/resolve-local.ts'
 import type { LocalResult } from '../../src/cli/local/resolve-local.ts'
 import { RotatingLogFile } from '../../src/cli/local/log-file.ts'
@@ -17,11 +18,10 @@ import { oneFile } from './one-file.ts'
 suite('lines of a stream', ({ test }) => {
   const split = (...chunks: string[]): string[] => {
     const lines: string[] = []
-    const splitter = new LineSplitter((line) => {
-      lines.push(line)
-    })
-    for (const chunk of chunks) splitter.push(chunk)
-    splitter.end()
+    const stream = new PassThrough()
+    splitLines(stream, (line) => lines.push(line))
+    for (const chunk of chunks) stream.emit('data', chunk)
+    stream.emit('end')
     return lines
   }
 
@@ -123,7 +123,7 @@ suite('a log line', ({ test }) => {
       '{"level":"warn","msg":"a node cannot be reached","name":"node1"}',
       { level: 'warn', message: 'a node cannot be reached name=node1' }
     ],
-    ['{"level":"error","message":"broken"}', { level: 'error', message: 'broken' }],
+    ['{"level":"error","msg":"broken"}', { level: 'error', message: 'broken' }],
     ['{"level":"info","msg":"x"}', undefined],
     ['{"level":"warn"', undefined],
     ['plain text', undefined],

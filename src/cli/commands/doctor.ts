@@ -1,6 +1,6 @@
 import { endpointText, isSupportedNodeJs, messageOf, NODE_JS_MIN } from '../../base/index.ts'
-import type { Endpoint } from '../../base/index.ts'
 import { dialableIp, parseConfig } from '../../config/index.ts'
+import type { NamedEndpoint } from '../doctor/clock.ts'
 import { findResponsiveNode, ONE_NODE_FLAGS, readNodes, readUrls } from '../requests/addresses.ts'
 import { AccessDeniedError, NodeClient, plainIfLocal } from '../requests/node-client.ts'
 import { PLUGIN_EXIT } from './check.ts'
@@ -200,7 +200,7 @@ function otherNodes(
   { config: file, environment }: Options,
   { name }: StartSettings,
   machine: Machine
-): Array<Endpoint & { readonly name: string }> {
+): NamedEndpoint[] {
   const parsed = file === undefined ? undefined : parseConfig(machine.readFile(file), file, environment)
   const nodes = parsed?.ok === true ? parsed.config.nodes : []
   return nodes

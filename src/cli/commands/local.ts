@@ -1,12 +1,13 @@
 import { spawn } from 'node:child_process'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { PRIVATE_DIRECTORY_MODE, PRIVATE_FILE_MODE } from '../../base/index.ts'
 import { after as startTimer } from '../../client/database/index.ts'
 import { ProcessFreezer } from '../../tools/lab/index.ts'
 import type { Clock, FaultLab } from '../../tools/lab/index.ts'
 import { formatConfigError, readTextFile, SETTINGS, failureAt } from '../../config/index.ts'
 import { ALLOCATOR_ENVIRONMENT } from '../../ports/index.ts'
-import { LineSplitter } from '../local/lines.ts'
+import { splitLines } from '../local/lines.ts'
 import { LOCAL_NODE_COUNT_DEFAULT } from '../local/local-file.ts'
 import { localLab } from '../local/local-lab.ts'
 import type { LocalHost } from '../local/local-lab.ts'
@@ -86,12 +87,8 @@ export async function runLocal(
   main: string,
   { containerBytes, nowMs, keyProofs, holderOf }: LocalHost
 ): Promise<number> {
-  const say = (line: string): void => {
-    printText(process.stdout, `${line}\n`)
-  }
-  const warn = (line: string): void => {
-    printText(process.stderr, `${line}\n`)
-  }
+  const say = (line: string): void => printText(process.stdout, `${line}\n`)
+  const warn = (line: string): void => printText(process.stderr, `${line}\n`)
   const resolved = prepare(options, containerBytes)
   if (!resolved.ok) {
     for (const error of resolved.errors) warn(formatConfigError(error))
@@ -133,8 +130,8 @@ function prepare(options: Options, containerBytes: number): LocalResult {
     const files = { read: readTextFile, exists: existsSync }
     const resolved = resolveLocal(options, files, containerBytes)
     if (resolved.ok && resolved.file !== undefined) {
-      mkdirSync(dirname(resolved.file.path), { recursive: true, mode: 0o700 })
-      writeFileSync(resolved.file.path, resolved.file.text, { mode: 0o600, flush: true })
+      mkdirSync(dirname(resolved.file.path), { recursive: true, mode: PRIVATE_DIRECTORY_MODE })
+      writeFileSync(resolved.file.path, resolved.file.text, { mode: PRIVATE_FILE_MODE, flush: true })
     }
     return resolved
   } catch (error) {
@@ -156,20 +153,8 @@ function spawnNode(main: string, node: LocalNode, { onOutput, onLog, onExit }: C
     windowsHide: true,
     stdio: ['ignore', 'pipe', 'pipe', 'ipc']
   })
-  const streams = [
-    { stream: child.stdout, onLine: onOutput },
-    { stream: child.stderr, onLine: onLog }
-  ]
-  for (const { stream, onLine } of streams) {
-    const lines = new LineSplitter(onLine)
-    stream?.setEncoding('utf8')
-    stream?.on('data', (chunk: string) => {
-      lines.push(chunk)
-    })
-    stream?.on('end', () => {
-      lines.end()
-    })
-  }
+  splitLines(child.stdout!, onOutput)
+  splitLines(child.stderr!, onLog)
   let ended = false
   const end = (reason: string): void => {
     if (ended) return

@@ -46,14 +46,8 @@ const factsOf = ({ name, header, sections, sizeBytes, keyCount, recordCount, los
   ...lostFacts(lost)
 })
 
-function describe({
-  name,
-  header: { clusterId, timeMs, base },
-  sections,
-  sizeBytes,
-  keyCount,
-  recordCount
-}: Backup): string {
+function describe({ name, header, sections, sizeBytes, keyCount, recordCount }: Backup): string {
+  const { clusterId, timeMs, base } = header
   const kind = base === undefined ? 'full' : `${countText(recordCount, 'change')} since ${base.file}`
   return `${name} is intact: ${countText(keyCount, 'key')} (${kind}), ${countText(sections.length, 'partition')}, ${formatSize(sizeBytes)}, cluster ${clusterId}, ${timeText(timeMs)}`
 }

@@ -1,3 +1,4 @@
+import { DATABASE_MAX } from '../../../protocols/index.ts'
 import { messageOf } from '../../base/index.ts'
 import { createDatabase, GoKeyDbError, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX } from '../../client/database/index.ts'
 import { HttpBackend } from '../../client/http/index.ts'
@@ -24,7 +25,6 @@ export const LOCK_VARIABLES = {
   database: 'GOKEYDB_LOCK_DB'
 } as const
 
-const DATABASE_MAX = 65_535
 export const TIMEOUT_MS_MIN = 100
 
 const DATABASE_FLAGS: Flags = { db: { value: 'NUMBER', help: 'the database, from 0 to 65535 (0)' } }

@@ -1,5 +1,7 @@
 import { execFile } from 'node:child_process'
+import { once } from 'node:events'
 import { get } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { promisify } from 'node:util'
 import type { Endpoint } from '../../base/index.ts'
 import { formatList } from '../../health/index.ts'
@@ -20,21 +22,15 @@ export const formatSkew = (aheadMs: number): string =>
 /** Whether clock skew certainly exceeds the threshold. @param errorMs the uncertainty of the measurement */
 export const isSkewed = (aheadMs: number, errorMs: number): boolean => Math.abs(aheadMs) - errorMs > SKEW_WARNING_MS
 
+export type NamedEndpoint = Endpoint & { readonly name: string }
+type Reading = { readonly name: string; readonly aheadMs: number; readonly errorMs: number }
+
 /**
  * Compares this machine's clock with those of running nodes. If none runs, it checks with systemd whether NTP has set
  * the clock.
  */
-export async function diagnoseClock(
-  others: ReadonlyArray<Endpoint & { readonly name: string }>,
-  machine: Machine
-): Promise<Diagnosis> {
-  const readings = (
-    await Promise.all(
-      others.map(async (other) =>
-        (await measureSkew(other, machine)).map((reading) => ({ ...reading, name: other.name }))
-      )
-    )
-  ).flat()
+export async function diagnoseClock(others: readonly NamedEndpoint[], machine: Machine): Promise<Diagnosis> {
+  const readings = (await Promise.all(others.map((other) => measureSkew(other, machine)))).flat()
   const far = readings.filter(({ aheadMs, errorMs }) => isSkewed(aheadMs, errorMs))
   if (far[0] !== undefined) {
     return warning(
@@ -65,22 +61,13 @@ export async function diagnoseClock(
  * Measures how far this machine's clock is ahead of the `Date` header in a node's response, which has a resolution of
  * one second. Returns one measurement, or none if no response with that header arrives.
  */
-function measureSkew(
-  { host, port }: Endpoint,
-  machine: Machine
-): Promise<Array<{ readonly aheadMs: number; readonly errorMs: number }>> {
+async function measureSkew({ host, port, name }: NamedEndpoint, machine: Machine): Promise<Reading[]> {
   const sentMs = machine.timeMs()
-  return new Promise((resolve) => {
-    get({ host, port, path: '/livez', agent: false, signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) }, (response) => {
-      const [dateMs, nowMs] = [Date.parse(response.headers.date ?? ''), machine.timeMs()]
-      response.destroy()
-      resolve(
-        Number.isNaN(dateMs)
-          ? []
-          : [{ aheadMs: (sentMs + nowMs) / 2 - (dateMs + 500), errorMs: 500 + (nowMs - sentMs) / 2 }]
-      )
-    }).on('error', () => {
-      resolve([])
-    })
-  })
+  const request = get({ host, port, path: '/livez', agent: false, signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) })
+  request.on('error', () => {}) // `once` stops listening at the response
+  const [response] = (await once(request, 'response').catch(() => [])) as IncomingMessage[]
+  const [dateMs, nowMs] = [Date.parse(response?.headers.date ?? ''), machine.timeMs()]
+  response?.destroy()
+  if (Number.isNaN(dateMs)) return []
+  return [{ name, aheadMs: (sentMs + nowMs) / 2 - (dateMs + 500), errorMs: 500 + (nowMs - sentMs) / 2 }]
 }

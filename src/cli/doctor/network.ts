@@ -50,13 +50,8 @@ async function tryListening(endpoint: Endpoint): Promise<string | undefined> {
 }
 
 /** Checks whether a node that is not running yet could listen on its ports. */
-export async function* diagnosePorts({
-  httpHost,
-  httpPort,
-  redisPort,
-  redisClusterPort,
-  listen
-}: StartSettings): AsyncIterable<Diagnosis> {
+export async function* diagnosePorts(settings: StartSettings): AsyncIterable<Diagnosis> {
+  const { httpHost, httpPort, redisPort, redisClusterPort, listen } = settings
   const wanted = [
     ...[
       { purpose: 'clients', flag: '--port', port: httpPort },

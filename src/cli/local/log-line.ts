@@ -22,8 +22,8 @@ export function readLogLine(line: string): LogLine | undefined {
   }
   const level = parsed['level']
   if (level !== 'warn' && level !== 'error') return undefined
-  const { message, msg, time, ts, level: _level, node, ...fields } = parsed
-  const text = typeof message === 'string' ? message : typeof msg === 'string' ? msg : ''
+  const { msg, time, level: _level, node, ...fields } = parsed
+  const text = typeof msg === 'string' ? msg : ''
   const rest = Object.entries(fields)
     .filter(([, value]) => typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean')
     .map(([key, value]) => `${key}=${String(value)}`)

@@ -60,10 +60,9 @@ export function nodeUrl(address = ADDRESS_DEFAULT): string | undefined {
     : address.includes('://')
       ? address
       : `http://${address}`
-  const url = URL.canParse(text) ? new URL(text) : undefined
-  return url === undefined || !['http:', 'https:'].includes(url.protocol) || url.hostname === '' || url.pathname !== '/'
-    ? undefined
-    : url.origin
+  const url = URL.parse(text)
+  const isValid = url !== null && /^https?:$/.test(url.protocol) && url.hostname !== '' && url.pathname === '/'
+  return isValid ? url.origin : undefined
 }
 
 /** The nodes that `--url` or `GOKEYDB_URL` names. */

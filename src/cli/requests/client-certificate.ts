@@ -2,6 +2,7 @@ import { validateCertificate } from '../../client/http/index.ts'
 import type { ClientCertificate } from '../../client/http/index.ts'
 import { describeReadError, readTextFile } from '../../config/index.ts'
 import { readVariable } from '../parsing/variables.ts'
+import type { Environment } from '../parsing/variables.ts'
 
 const VARIABLES = { cert: 'GOKEYDB_CLIENT_CERT', key: 'GOKEYDB_CLIENT_KEY' } as const
 
@@ -9,9 +10,7 @@ const VARIABLES = { cert: 'GOKEYDB_CLIENT_CERT', key: 'GOKEYDB_CLIENT_KEY' } as 
  * Reads the files that `GOKEYDB_CLIENT_CERT` and `GOKEYDB_CLIENT_KEY` name. Undefined if neither is set.
  * @throws {Error} if only one is set, or if the files cannot be used
  */
-export function readClientCertificate(
-  env: Readonly<Record<string, string | undefined>>
-): ClientCertificate | undefined {
+export function readClientCertificate(env: Environment): ClientCertificate | undefined {
   const pathOf = (variable: string): string => readVariable(env, variable) ?? ''
   if (Object.values(VARIABLES).every((variable) => pathOf(variable) === '')) return undefined
   const read = (variable: string): string => {

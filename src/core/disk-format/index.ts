@@ -11,7 +11,6 @@ export { describeKey, parseDataKey, parseMetaKey, sequenceOf, type DataKey, type
 export {
   KNOWN_ADDRESS_COUNT_MAX,
   type BootstrapRecord,
-  type DraftRecord,
   type InstallingRecord,
   type KnownPeerRecord,
   type LogStartRecord,
