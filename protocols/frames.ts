@@ -18,7 +18,6 @@ export interface FrameCodec<Message> {
   sizeGuess(message: Message): number
   /** Writes the message's own fields. The caller writes the enclosing frame and `oneof` field. */
   write(writer: Writer, message: Message): void
-  /** The field number of the message's kind in the `oneof`. */
   kindField(message: Message): number
   /**
    * The decoder of each kind, by field number. A decoder returns undefined for a message that only a newer version

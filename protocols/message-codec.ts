@@ -1,7 +1,6 @@
 /** The types and helpers that generated codecs and their callers share. */
 import { assert, DecodeError, Reader, Writer } from './types/index.ts'
 
-/** How the value of one field is written and read. */
 export interface FieldCodec<Value> {
   write(writer: Writer, field: number, value: Value): void
   /** Returns undefined for a value that only a newer version knows. @throws {DecodeError} */
@@ -10,7 +9,6 @@ export interface FieldCodec<Value> {
 
 /** The codec of a message. It can also write and read the message without a tag and a length around it. */
 export interface MessageCodec<Value> extends FieldCodec<Value> {
-  /** The message's name in error texts. */
   readonly messageName: string
   writeFields(writer: Writer, value: Value): void
   /** Like `read`, for a message without a tag and length. */

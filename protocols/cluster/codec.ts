@@ -23,7 +23,6 @@ const codec: FrameCodec<ClusterMessage> = {
 /** Encodes all messages as one frame, and asserts that they fit. */
 export const encodeClusterFrame = (messages: readonly ClusterMessage[]): Buffer => encodeFrame(codec, messages)
 
-/** Encodes the messages in as many frames as they need. */
 export const encodeClusterFrames = (messages: readonly ClusterMessage[]): Buffer[] => encodeFrames(codec, messages)
 
 /**
@@ -32,7 +31,6 @@ export const encodeClusterFrames = (messages: readonly ClusterMessage[]): Buffer
  */
 export const decodeClusterFrame = (payload: Uint8Array): ClusterMessage[] => decodeFrame(codec, payload)
 
-/** Encodes the map as a record for the disk. */
 export const encodeClusterMap = (map: ClusterMap): Buffer => encode(clusterMapCodec, map)
 
 /** Decodes a stored cluster map. @throws {DecodeError} if it is malformed or fails `validateClusterMap` */

@@ -27,9 +27,6 @@ function property(field: Field, context: Context): string {
   )
 }
 
-/**
- * Generates a message's interface, the interface of its wire fields if that differs, and the interfaces of its groups.
- */
 export function generateTypes(type: Type, context: Context): string {
   const [only] = type.fieldsArray
   if (only !== undefined && option(type, 'unwrap'))

@@ -81,7 +81,6 @@ function declareVariable(field: Field, context: Context): string {
   return hasZero ? `let ${name} = ${zeroOf(field)} as ${type}` : `let ${name}!: ${type}`
 }
 
-/** An expression that reads one value of the field. */
 function readValue(field: Field, context: Context): string {
   const [inner, scalar, { max, isView }] = [field.resolvedType, scalarOf(field), limitsOf(field)]
   if (scalar !== undefined) return scalar.read
@@ -141,10 +140,6 @@ function readField(type: Type, field: Field, context: Context): string {
   return `case ${field.id}: ${body.includes('const item') ? `{${body}}` : body}`
 }
 
-/**
- * Generates the statements that reject a message if one of its required `fields` is missing, or if a list has too few
- * items.
- */
 function requirePresence(type: Type, fields: readonly Field[]): string {
   const required = fields.filter(isRequired)
   const minimums = fields.map((field) => {

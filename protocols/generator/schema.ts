@@ -15,10 +15,8 @@ export interface Group {
 
 /** Schema-wide information that is needed to generate one declaration. */
 export interface Context {
-  /** The names that `protocols/types` exports. */
   readonly sharedTypes: ReadonlySet<string>
   readonly messages: readonly Type[]
-  /** The fields of all messages. */
   readonly fields: readonly Field[]
 }
 
@@ -83,7 +81,6 @@ export const groupOf = (type: Type, field: Field): Group | undefined =>
 
 export const isUint = (field: Field): boolean => field.type.startsWith('uint')
 export const isPacked = (field: Field): boolean => field.repeated && field.packed && isUint(field)
-/** Whether the property is undefined if the field is absent. */
 export const isOptional = (field: Field): boolean => ['OMITTED', 'UNDEFINED'].includes(option(field, 'absent') ?? '')
 export const scalarOf = (field: Field): Scalar | undefined => SCALARS[option(field, 'as') ?? '']
 
@@ -92,16 +89,12 @@ export function countMaxOf(field: Field): string | undefined {
   return max === 'Infinity' ? undefined : max
 }
 
-/**
- * Whether the field's `as` option (see `options.proto`) names a type that is read and written by a `FieldCodec` object.
- */
 export function hasCodecObject(field: Field): boolean {
   const as = option(field, 'as')
   if (as === undefined || scalarOf(field) !== undefined) return false
   return field.resolvedType !== null || (field.type === 'bytes' && formatOf(as) === undefined)
 }
 
-/** The type of one value of the field. */
 export function itemType(field: Field, { sharedTypes }: Context): string {
   const [as, inner, scalar] = [option(field, 'as'), field.resolvedType, scalarOf(field)]
   if (scalar !== undefined) return scalar.type

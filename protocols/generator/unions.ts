@@ -22,10 +22,6 @@ function variantDecoder(field: Field, context: Context): string {
   }`
 }
 
-/**
- * Generates a union type and its codec for the given variants of a `oneof`. The codec's `kinds` property holds the
- * functions from which a `FrameCodec` is built.
- */
 export function generateUnion(
   name: string,
   comment: string | null,

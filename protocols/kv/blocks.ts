@@ -111,7 +111,6 @@ export const plainBlock = (keys: Uint8Array): Block => ({
 
 export const hasSlot = ({ slot }: Block): boolean => slot.length > 0
 
-/** The bucket of a block, read from its first key. */
 export const blockBucket = ({ keys }: Pick<Block, 'keys'>): Bucket => bucketFrom(((keys[1] ?? 0) << 8) | (keys[2] ?? 0))
 
 /** The database that a block of collections targets. Undefined for a block of strings and deletions. */

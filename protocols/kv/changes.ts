@@ -44,10 +44,6 @@ export const spanBytes = ({ changes }: ChangeSpan): number =>
 
 export const changeSizeGuess = (change: Change): number => changeBytes(change) - CHANGE_OVERHEAD_BYTES
 
-/**
- * Returns an error message if one of the `changes` lies outside the span's range of buckets or revisions, or is out of
- * order.
- */
 export function validateSpan({ range: { first, last }, after, upTo, changes }: ChangeSpan): string | undefined {
   if (after > upTo) return `a span of changes from revision ${after} to ${upTo}`
   let least = after + 1

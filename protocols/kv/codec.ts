@@ -207,7 +207,6 @@ const codec: FrameCodec<KvMessage> = {
 /** Encodes all messages as one frame, and asserts that they fit. */
 export const encodeKvFrame = (messages: readonly KvMessage[]): Buffer => encodeFrame(codec, messages)
 
-/** Encodes the messages in as many frames as they need. */
 export const encodeKvFrames = (messages: readonly KvMessage[], revokedEpoch?: number): Buffer[] =>
   encodeFrames(codec, messages, revokedEpoch)
 

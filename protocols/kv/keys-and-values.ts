@@ -33,7 +33,6 @@ export function readDatabase(reader: Reader): number {
   return database
 }
 
-/** Reads a Unix time in ms, or a duration in ms. */
 export function readTimeMs(reader: Reader): number {
   const ms = reader.uint()
   if (ms > TIME_MS_MAX) throw new DecodeError(`a time of ${ms} ms`)

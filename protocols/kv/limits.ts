@@ -56,7 +56,6 @@ export const COMMAND_OVERHEAD_SIZE_BYTES_MAX = 24
  */
 export const ORIGIN_OVERHEAD_SIZE_BYTES_MAX = 160
 
-/** The highest number of a database. */
 export const DATABASE_MAX = 0xffff
 /** A transaction has at most this many operations, and at most as many checks. */
 export const TRANSACTION_OPERATION_COUNT_MAX = 128
@@ -84,7 +83,6 @@ export const KEYS_QUERY_COUNT_MAX = 1024
 
 /** The most keys for which one blocking command waits. */
 export const WAIT_KEY_COUNT_MAX = 1024
-/** Maximum bytes of the name of a consumer group, or of a consumer. */
 export const GROUP_NAME_BYTES_MAX = 1024
 export const IDEMPOTENCY_KEY_SIZE_BYTES_MAX = 128
 /**

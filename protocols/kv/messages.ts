@@ -25,7 +25,6 @@ export type LogRepairMessage = Extract<SideMessage, { readonly kind: 'entries-re
 export type WatchMessage = Exclude<SideMessage, InquiryMessage | RepairMessage | LogRepairMessage>
 export type PullResponse = Pulled | PullRejected
 
-/** The state machine's result for a command. */
 export type CommandResult =
   | StoreResult
   | PlainSetResult

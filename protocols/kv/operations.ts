@@ -49,7 +49,6 @@ export type OperationResult =
   /** The operation was impossible. This result occurs only with `onFailure: 'continue'`. */
   | { readonly kind: 'invalid'; readonly reason: InvalidReason }
 
-/** The fields that an operation has besides its key. */
 export interface OperationFields {
   /** Set if the operation takes a value: 0 to 8 MiB of any bytes. */
   readonly value?: 'required'
@@ -279,10 +278,6 @@ export function parseInteger(value: Uint8Array): bigint | undefined {
   return integer === undefined || integer < INTEGER_MIN || integer > INTEGER_MAX ? undefined : integer
 }
 
-/**
- * Sets `expiresAtMs` on a newly created object, and returns the object. If `expiresAtMs` is undefined, the property is
- * omitted.
- */
 export function withExpiry<const Fields extends object>(
   fields: Fields,
   expiresAtMs: number | undefined

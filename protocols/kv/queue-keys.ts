@@ -7,7 +7,6 @@ const QUEUE_KEY = new RegExp(`^(?=[^{]*\\{[^}]+\\})(?=.*queue:)(.*[:~])(${KEY_NA
 
 export const queueKeysOf = (prefix: ByteString): ByteString[] => KEY_NAMES.map((name) => prefix + name)
 
-/** Whether a key has the name of one of a queue, or of a staged queue. */
 export const isQueueKey = (key: ByteString): boolean => QUEUE_KEY.test(key)
 
 /** The prefix of the queue whose key this may be. */

@@ -52,7 +52,6 @@ export function resultValueBytes(result: StoreResult): number {
 export const resultSizeGuess = (result: StoreResult): number =>
   32 + resultValueBytes(result) + (result.kind === 'committed' ? 32 * (result.results?.length ?? 0) : 0)
 
-/** Writes the fields of a `StoreResult`. */
 export function writeStoreResult(writer: Writer, result: StoreResult): void {
   writer.uint(1, numberByKind[result.kind])
   switch (result.kind) {

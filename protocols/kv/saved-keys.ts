@@ -49,10 +49,6 @@ export interface SavedKey {
   readonly part?: Part
 }
 
-/**
- * Whether a record of a backup is the first one of its key: a string, or the first part of a collection (which may be
- * saved in several parts).
- */
 export const beginsKey = ({ part }: { readonly part?: Part | undefined }): boolean => (part?.number ?? 0) === 0
 
 export const savedKeyBytes = ({ key, value, expiresAtMs, part }: SavedKey): number =>

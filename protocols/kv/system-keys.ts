@@ -17,7 +17,6 @@ export const SYSTEM_KEYS = {
 export interface RestoreRecord {
   /** The ids of the clusters whose backups were restored. */
   readonly from: readonly string[]
-  /** The id of the backup that was restored. */
   readonly backupId: string
   /** When the restore began, by the cluster's clock, as Unix time in ms. */
   readonly timeMs: number

@@ -82,7 +82,6 @@ export type StoreResult =
 /** Whether none of a transaction's operations writes. Such a transaction is not logged. */
 export const isReadOnly = ({ operations }: Transaction): boolean => !operations.some(isWriting)
 
-/** The bytes of a transaction's keys and values. */
 export function transactionBytes({ checks, operations }: Transaction): number {
   let bytes = 0
   for (const check of checks) bytes += check.key.length + (check.kind === 'value' ? check.value.length : 0)

@@ -30,7 +30,6 @@ const codec: FrameCodec<MembershipMessage> = {
 /** Encodes all messages as one frame, and asserts that they fit. */
 export const encodeMembershipFrame = (messages: readonly MembershipMessage[]): Buffer => encodeFrame(codec, messages)
 
-/** Encodes the messages in as many frames as they need. */
 export const encodeMembershipFrames = (messages: readonly MembershipMessage[]): Buffer[] =>
   encodeFrames(codec, messages)
 

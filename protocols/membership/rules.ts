@@ -30,10 +30,6 @@ function dropStrayAccuser(record: MemberRecord): MemberRecord {
   return rest
 }
 
-/**
- * Drops the `accuser` (the member that raised a suspicion) from a member record when it is encoded or decoded, unless
- * the member is suspected.
- */
 export const recordConversion: Conversion<MemberRecord, MemberRecord> = {
   toEncoded: dropStrayAccuser,
   fromEncoded: dropStrayAccuser

@@ -17,7 +17,6 @@ const codec: FrameCodec<RaftMessage> = {
 /** Encodes all messages as one frame, and asserts that they fit. */
 export const encodeReplicationFrame = (messages: readonly RaftMessage[]): Buffer => encodeFrame(codec, messages)
 
-/** Encodes the messages in as many frames as they need. */
 export const encodeReplicationFrames = (messages: readonly RaftMessage[], revokedEpoch?: number): Buffer[] =>
   encodeFrames(codec, messages, revokedEpoch)
 

@@ -7,7 +7,6 @@ import type { LogIndex, Term } from '../types/index.ts'
  */
 export type EntryKind = 'noop' | 'commands' | 'map' | 'configuration' | 'slice'
 
-/** The entry at one position of a partition's log. */
 export interface LogEntry {
   readonly term: Term
   readonly index: LogIndex

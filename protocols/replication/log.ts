@@ -23,10 +23,6 @@ export function entriesSizeGuess(entries: readonly LogEntry[]): number {
   return size
 }
 
-/**
- * Writes consecutive entries as the repeated field `field`. The first one follows the entry at `prevIndex`, which has
- * the term `prevTerm`.
- */
 export function writeEntries(
   writer: Writer,
   field: number,

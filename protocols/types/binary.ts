@@ -124,7 +124,6 @@ export class Writer {
     }
   }
 
-  /** Bytes without a tag or length. */
   raw(bytes: Uint8Array): this {
     this.#reserve(bytes.length)
     this.#buffer.set(bytes, this.#length)
@@ -145,7 +144,6 @@ export class Writer {
     return this.uint(field, value ? 1 : 0)
   }
 
-  /** A length-delimited field of bytes. */
   bytes(field: number, value: Uint8Array): this {
     this.#tag(field, WIRE_BYTES)
     this.varint(value.length)
@@ -279,7 +277,6 @@ export class Reader {
     return field
   }
 
-  /** The number of unread bytes. */
   get remaining(): number {
     return this.#end - this.#at
   }
@@ -409,7 +406,6 @@ export class Reader {
   }
 }
 
-/** Whether the bytes are valid UTF-8. */
 export const isText = (bytes: Uint8Array): boolean => isShortAscii(bytes) || isUtf8(bytes)
 
 /** Up to this many bytes are checked in a loop, which saves the call into C++ that `isUtf8` makes. */

@@ -3,7 +3,6 @@ import { BUCKET_COUNT, toBucket, type Bucket, type BucketRange } from './ids.ts'
 import { readBucketLock, readPendingCommit, writeBucketLock, writePendingCommit } from './locks.ts'
 import type { BucketLock, PendingCommit } from './locks.ts'
 
-/** The counters of one database in one bucket. */
 export interface DatabaseCounts {
   readonly bucket: Bucket
   readonly database: number
@@ -72,7 +71,6 @@ export interface Catalog {
 
 /** This out-of-range bucket number marks that `forgottenMs` follows. */
 const END_OF_BUCKETS = BUCKET_COUNT
-/** This one marks `TreeCounts`. */
 const TREE_COUNTS = BUCKET_COUNT + 1
 
 /** These numbers likewise mark the lock, each pending commit, `hasCoordinatedWrites` and `slewEndMs`. */

@@ -46,7 +46,6 @@ export type BatchNumber = Brand<number, 'BatchNumber'>
 export const SYSTEM_PARTITION = 0xffff as PartitionId
 /** Buckets in the key space, and so the maximum number of partitions. */
 export const BUCKET_COUNT = 1024
-/** The maximum number of partitions: one for each bucket. */
 export const PARTITION_COUNT_MAX = BUCKET_COUNT
 /**
  * Partition ids are never reused, but 2^32 of them are enough to scale from 1 partition to 1024 and back four million

@@ -30,9 +30,7 @@ import { polyfillFileSync } from '../runtime/index.ts'
 
 /** As in `gokeydb backup`: it allows for a node's restart. */
 const TIMEOUT_MS = 60_000
-/** How often the progress is reported, in ms. */
 const PROGRESS_MS = 100
-/** How many of the last notes an error has. */
 const NOTE_COUNT_MAX = 5
 
 const port = parentPort!

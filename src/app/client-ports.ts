@@ -61,7 +61,6 @@ export interface ClientPorts {
   readonly redisUrl: string | undefined
   /** Like `url`, for the port of Redis Cluster clients. Absent if there is none. */
   readonly clusterPortUrl?: string | undefined
-  /** What the node asks of its clients' connections. */
   readonly forNode: Pick<NodePorts, 'namedClients' | 'killClients' | 'onWatchUpdate' | 'recentLimitErrorCount'>
   readonly openHttpConnection: () => Duplex
   /** Makes clients reconnect to other nodes. */

@@ -17,7 +17,6 @@ import type { Identity } from '../net/transport/index.ts'
 /** How long startup waits for free disk space before it fails, in ms. */
 const SPACE_WAIT_MS_MAX = 30_000
 
-/** A node's data directory, opened and locked by this process. */
 export interface DataDirectory<Opened extends Disk = NodeDisk> {
   readonly disk: Opened
   readonly identity: Identity
@@ -44,7 +43,6 @@ export interface DirectoryClaim {
    * @param before the stored configuration, or undefined on the first start
    */
   configuration(before: string | undefined): string
-  /** Whether the node was started with `--leave`. */
   readonly leavesOnStop?: boolean
   readonly tuning: NodeTuning
   /** How the node's memory limit is divided among its components. Undefined if the node has no memory limit. */

@@ -221,10 +221,6 @@ function checkOf(check: Host.Check): Check {
   return { kind: 'present' in check ? 'present' : 'absent', key }
 }
 
-/**
- * Converts an operation's result to the host's format.
- * @param revision the transaction's revision
- */
 function resultOf(result: OperationResult, revision: number): Host.OperationResult {
   switch (result.kind) {
     case 'value':

@@ -24,7 +24,6 @@ const ADDRESSES_MAX = 2
  */
 const OWN_ADDRESSES_MAX = MULTIADDR_COUNT_MAX - (MEMBERS_MAX - 1) * ADDRESSES_MAX
 
-/** The member that makes an invite. */
 interface Issuer {
   readonly api: Pick<NodeApi, 'status' | 'members'>
   readonly signatures: Pick<Signatures, 'sign'>

@@ -131,10 +131,6 @@ function toOverrides(name: string, key: string, value: unknown): KeyOverride[] {
   return [{ key, source, texts: texts as string[], rank: 2 }]
 }
 
-/**
- * Converts a peer address to a multiaddr. A text that is neither `HOST:PORT` nor a multiaddr stays as it is, and is
- * reported later.
- */
 function multiaddrOf(text: string): string {
   const parsed = parsePeerAddress(cleanText(text))
   return parsed.ok ? formatTcpAddress(parsed.address) : text

@@ -6,7 +6,6 @@ import { LimitError } from '../core/redis/index.ts'
 import type { JobResult, JobServer } from '../core/redis/index.ts'
 
 export interface ProgramLimits {
-  /** How long a job may run, in ms. */
   readonly msMax: number
   /** The memory that a job may use, in bytes. */
   readonly bytesMax: number

@@ -87,10 +87,6 @@ function printNotice(sentences: readonly string[], log: Logger): void {
   else log.info(sentences.join(' '))
 }
 
-/**
- * Applies the memory limit to this process, and returns the settings with that limit. If the limit is too low, prints
- * an error and returns undefined.
- */
 function limitMemory(
   settings: StartSettings,
   log: Logger

@@ -53,11 +53,9 @@ export type NodeSettings = StartSettings & {
   readonly testTimeMs?: number | undefined
 }
 
-/** A running node. */
 export interface RunningNode {
   readonly name: NodeName
   readonly peer: PeerId
-  /** Whether this is the first start of the node. */
   readonly isNew: boolean
   /** The node's in-process API, which serves the same requests as HTTP. */
   readonly api: NodeApi

@@ -19,10 +19,6 @@ export function closest(word: string, candidates: Iterable<string>): string | un
   return best
 }
 
-/**
- * Returns `; did you mean "x"?`, where x is `prefix` followed by the most similar candidate, or an empty string if none
- * is similar enough.
- */
 export function didYouMean(word: string, candidates: Iterable<string>, prefix = ''): string {
   const meant = closest(word, candidates)
   return meant === undefined ? '' : `; did you mean "${prefix}${meant}"?`

@@ -237,7 +237,6 @@ export const messageOf = (error: unknown): string => (error instanceof Error ? e
 export const stackOf = (error: unknown): string =>
   error instanceof Error ? (error.stack ?? error.message) : String(error)
 
-/** The error of a node that has no cluster map. */
 export const NO_CLUSTER_MAP = { code: 'not_ready', reason: 'it has not found its cluster yet' } as const
 
 /** The error of a node that has no capacity for a request now. The client may try again after a second. */

@@ -22,7 +22,6 @@ export class FairQueue<Owner, Item> {
     if (queue.size === 0) this.#queues.delete(owner)
   }
 
-  /** All items, grouped by owner. */
   values(): Item[] {
     return [...this.#queues.values()].flatMap((queue) => Array.from(queue))
   }

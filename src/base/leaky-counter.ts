@@ -24,10 +24,6 @@ export class LeakyCounter {
     return this.#ms
   }
 
-  /**
-   * Adds the time from `fromMs` to `toMs` to the accumulated duration of faults. Without `fromMs`, `toMs` is itself the
-   * duration to add.
-   */
   add(toMs: number, fromMs = 0): void {
     this.#ms = Math.min(this.#msMax, this.#ms + toMs - fromMs)
   }

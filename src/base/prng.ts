@@ -38,7 +38,6 @@ export class Prng {
     return from + this.below(to - from + 1)
   }
 
-  /** True with a probability of `numerator` / `denominator`. */
   chance(numerator: number, denominator: number): boolean {
     return this.below(denominator) < numerator
   }

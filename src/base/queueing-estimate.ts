@@ -1,4 +1,3 @@
-/** The weight of a new sample in the moving average. */
 const SAMPLE_WEIGHT = 1 / 128
 /** Each destination's lowest latency is measured anew after this many ms, because a master may have moved. */
 const BASE_LIFETIME_MS = 10_000

@@ -1,4 +1,3 @@
-/** The settings of a token bucket. All amounts are in tokens. */
 export interface TokenBucketOptions {
   readonly perSecond: number
   /** The bucket's capacity. A new bucket is full. */

@@ -11,10 +11,6 @@ import { helpText } from './parsing/help.ts'
 import { findResponsiveNode } from './requests/addresses.ts'
 import { NodeClient } from './requests/node-client.ts'
 
-/**
- * Runs the `gokeydb` command, from its arguments to its exit code.
- * @param argv the arguments after the program's name
- */
 export async function runCommandLine(argv: readonly string[], host: Host): Promise<number> {
   const line = parseCommandLine(argv, host.env)
   if (line.kind === 'usage-error') {

@@ -4,12 +4,10 @@ import { dialableIp, formatTcpAddress, hostAddress } from './multiaddr.ts'
 import type { TcpAddress } from './multiaddr.ts'
 import { SETTINGS } from './settings.ts'
 
-/** One node of a configuration file and its addresses. */
 export interface NodeAddress {
   readonly name: NodeName
   /** The IP address or host name, without a port, at which clients and other nodes reach the machine. */
   readonly host: string
-  /** The address the HTTP port is bound to. */
   readonly bindIp: string
   /** The port of the HTTP server. 0 lets the operating system choose one. */
   readonly httpPort: number
@@ -24,10 +22,6 @@ export interface NodeAddress {
   readonly multiaddr: Multiaddr
   /** The addresses at which the node listens for libp2p. */
   readonly listen: readonly Multiaddr[]
-  /**
-   * The addresses from `network.announce`, which the node advertises instead of its listen addresses. Empty if that key
-   * is not set.
-   */
   readonly announce: readonly Multiaddr[]
   /** The node's address from `network.hosts`; announced if `network.announce` is not given. */
   readonly addressInHosts: Multiaddr | undefined

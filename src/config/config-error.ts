@@ -23,7 +23,6 @@ export type SettingNamer = (key: string) => string
 /** Records one error. Validation continues. A message that mentions other settings gets their names from `nameOf`. */
 export type Report = (at: Origin, message: string | ((nameOf: SettingNamer) => string)) => void
 
-/** `file:line:column: message`, or `--flag: message`. */
 export const formatConfigError = ({ source, line, column, message }: ConfigError): string =>
   redact(line === undefined ? `${source}: ${message}` : `${source}:${line}:${column ?? 1}: ${message}`)
 

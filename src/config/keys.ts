@@ -119,10 +119,6 @@ function chooseSecret(
   return text === undefined ? undefined : { ...text, value: { kind: 'text', text: text.value } }
 }
 
-/**
- * Reads the fallback for the cluster secret: either a second secret, or connecting without one. Giving both is an
- * error.
- */
 function chooseFallback(given: GivenSettings, report: Report): Fallback<Field<SecretSource>> | undefined {
   const secret = chooseSecret(given, 'cluster.fallback_secret', report)
   const without = given['cluster.fallback_without_secret']

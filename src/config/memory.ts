@@ -27,10 +27,6 @@ export function chooseMemory(givenBytes: number | undefined, containerBytes: num
   return { ok: true, bytes, warning: bytes > containerBytes ? warning : undefined }
 }
 
-/**
- * The value of `--memory` for each of several nodes in one container, and a warning if the container is too small for
- * them.
- */
 export function shareMemory(
   containerBytes: number,
   nodeCount: number

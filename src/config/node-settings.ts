@@ -31,7 +31,6 @@ export interface NodeSettings extends CommonSettings {
    * system choose.
    */
   readonly redisPort: number | undefined
-  /** Likewise, a port for Redis Cluster clients. */
   readonly redisClusterPort: number | undefined
   /** The host at which other nodes reach this node's HTTP port: never a wildcard. */
   readonly advertisedHost: string
@@ -130,10 +129,6 @@ export function standaloneSettings(
   return { ok: true, settings }
 }
 
-/**
- * Reports an error if two of the node's HTTP, Redis and libp2p ports are the same, or if an address in `listen` is
- * listed twice.
- */
 export function checkOwnPorts({ httpPort, redisPort, redisClusterPort, listen }: NodeSettings, report: Report): void {
   if (redisClusterPort !== undefined && redisClusterPort !== 0 && [httpPort, redisPort].includes(redisClusterPort))
     report(originOf(`Redis Cluster port ${redisClusterPort}`), 'serves other clients already; choose a port of its own')

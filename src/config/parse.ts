@@ -54,7 +54,6 @@ export interface CommonSettings {
   readonly redisDatabase: number
   /** The address at which clients reach the node. Undefined if they use the address at which it listens. */
   readonly clientAddress: { readonly host: string; readonly port: number } | undefined
-  /** Like `clientAddress`, for the port of Redis Cluster clients. */
   readonly redisClusterAddress: CommonSettings['clientAddress']
   /** How long a Redis command waits for a master or for capacity, in ms. */
   readonly redisTimeoutMs: number
@@ -72,7 +71,6 @@ export interface CommonSettings {
   readonly tuning: Tuning
 }
 
-/** A validated configuration file. */
 export interface ClusterConfig extends CommonSettings {
   readonly file: string
   /** The number of partitions: a power of two, or `auto`. Its key in the file is `cluster.nodes`, despite the name. */
@@ -91,10 +89,6 @@ export interface ClusterConfig extends CommonSettings {
   readonly nodes: readonly NodeAddress[]
 }
 
-/**
- * The names of the nodes in a configuration file, in order of appearance, and the position of the YAML key that lists
- * them.
- */
 export interface NodeNames {
   readonly names: readonly NodeName[]
   readonly at: Origin
@@ -140,10 +134,6 @@ export function parseConfig(text: string, file: string, overrides: readonly KeyO
   return { ok: true, config, named }
 }
 
-/**
- * The settings that are each read from a single configuration key, independently of all others, with defaults filled
- * in.
- */
 export function commonSettings(keys: ConfigKeys): CommonSettings {
   return {
     replicas: keys['cluster.replicas']?.value ?? SETTINGS['cluster.replicas'].default,

@@ -5,16 +5,11 @@ import type { ConfigKeys } from './keys.ts'
 import type { Origin, Report } from './config-error.ts'
 
 const PORT_MAX = 65535
-/** The optional ports for Redis clients. */
 const REDIS_PORTS = [
   { key: 'network.redis_port', field: 'redisPort', kind: 'Redis' },
   { key: 'network.redis_cluster_port', field: 'redisClusterPort', kind: 'Redis Cluster' }
 ] as const
 
-/**
- * Looks at the ports of all nodes together, and reports ports that are beyond the valid range, used twice, or
- * unreachable.
- */
 export function checkPorts(nodes: readonly PlacedNode[], keys: ConfigKeys, report: Report): void {
   checkListenPort(keys, report)
   checkRange(nodes, keys, report)

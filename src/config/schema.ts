@@ -188,9 +188,6 @@ export const multiaddrSchema = (use: MultiaddrUse): ValueSchema<TcpAddress> =>
     return parsed.ok && reason === undefined ? parsed.address : `${EXAMPLES[use]}; it ${reason}`
   })
 
-/**
- * Why a well-formed address is not allowed for this `use` (listening, joining or announcing), or undefined if it is.
- */
 function validateAddressUse({ protocol, port, peer }: TcpAddress, use: MultiaddrUse): string | undefined {
   if (port === undefined && protocol !== 'dnsaddr') return 'has no /tcp/PORT'
   if (use === 'listen' && protocol.startsWith('dns')) return 'names a host; a node listens at an IP address'

@@ -141,10 +141,6 @@ export type SettingKey = keyof typeof SETTINGS
 /** The valid value that was given for each key, or undefined if there is none. */
 export type GivenSettings = { readonly [Key in SettingKey]: ReturnType<(typeof SETTINGS)[Key]['read']> }
 
-/**
- * The configuration keys that an environment variable or a flag can override, and whether each takes one value or a
- * list.
- */
 export const OVERRIDABLE_KEYS: Readonly<Record<string, 'one' | 'list'>> = Object.fromEntries([
   ...Object.entries(SETTINGS).flatMap(([key, { asText }]) => (asText === undefined ? [] : [[key, asText] as const])),
   ...Object.keys(TUNING).map((name) => [`tuning.${snakeCase(name)}`, 'one'] as const)

@@ -28,10 +28,6 @@ export function chooseTls(given: GivenSettings, sectionAt: Origin | undefined, r
   return undefined
 }
 
-/**
- * Reads and checks the TLS files. Returns undefined if TLS is not configured. If the files cannot be used, reports the
- * reason and also returns undefined.
- */
 export function readTls(
   paths: TlsPaths | undefined,
   readFile: (path: string) => string,

@@ -19,7 +19,6 @@ import type {
   WatchRequest
 } from '../client/database/index.ts'
 
-/** The worker's `workerData`. */
 export interface ThreadData {
   /**
    * The options that were passed to `open`, not validated yet, without those that only the host thread uses
@@ -46,7 +45,6 @@ export type Call =
   | { readonly method: 'setCut'; readonly isCut: boolean }
   | { readonly method: 'setTestTime'; readonly timeMs: number }
 
-/** The result of the call `http`. */
 export interface HttpRequest {
   readonly method: string
   readonly path: string

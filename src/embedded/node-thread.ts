@@ -62,7 +62,6 @@ export async function startThread(options?: OpenOptions, faults?: { readonly can
   return startCheckedThread(checkOpenOptions(options), faults)
 }
 
-/** `startThread` with options that the host has validated. */
 export async function startCheckedThread(
   options: CheckedOptions,
   faults?: { readonly canBeCut: true }
@@ -152,7 +151,6 @@ export class NodeThread implements Backend {
     this.ended = this.exited.then(() => this.#end!)
   }
 
-  /** Whether the thread is stopping or has ended. */
   get isEnding(): boolean {
     return this.#isClosing || this.#end !== undefined
   }

@@ -71,10 +71,6 @@ export class Interpreter {
     return 1024 * this.#lua.c.lua_gc(this.#lua.state, GC.countKib, 0)
   }
 
-  /**
-   * Compiles a script without running it.
-   * @returns the error, if the text does not compile
-   */
   check(text: ByteString, budget: ScriptTimeBudget): ByteString | undefined {
     this.#lua.machine.budget = budget
     const error = this.#load(text)

@@ -78,7 +78,6 @@ export function toInteger(number: number): number | bigint {
   return Number.isSafeInteger(integer) ? integer : Math.abs(integer) < 2 ** 63 ? BigInt(integer) : INTEGER_MIN
 }
 
-/** A table's field, if it is a string. */
 export function textField(lua: LuaStack, table: number, name: string): ByteString | undefined {
   const text = lua.pushField(table, name) === TYPE.string ? lua.string(-1) : undefined
   lua.pop()

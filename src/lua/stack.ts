@@ -108,7 +108,6 @@ export class LuaStack {
     this.c.lua_createtable(this.state, elementCount, fieldCount)
   }
 
-  /** Pushes a table with one field. */
   pushRecord(name: string, value: ByteString | number): 1 {
     this.pushTable(0, 1)
     this.push(name)
@@ -130,7 +129,6 @@ export class LuaStack {
     return this.type(-1)
   }
 
-  /** Pushes `table[position]`, and returns its Lua type. */
   pushElement(table: number, position: number): number {
     this.c.lua_rawgeti(this.state, table, position)
     return this.type(-1)

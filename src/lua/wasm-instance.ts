@@ -57,7 +57,6 @@ export class LuaWasmInstance {
   readonly c: CApi
   /** The address of scratch memory for output parameters of the C API: a `size_t` or a `lua_Debug`. */
   readonly out: Pointer
-  /** The budget of the running script. */
   budget: ScriptTimeBudget | undefined
   /**
    * The nesting depth of the protected calls (such as `pcall`) and coroutines that are in progress in the Lua

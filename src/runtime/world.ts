@@ -7,7 +7,6 @@ import { createClock, createWallClock } from './clock.ts'
  */
 export const nowMs = createClock()
 
-/** The system's wall clock, relative to `nowMs`. */
 export const wallClock = createWallClock(nowMs)
 
 /**

@@ -32,7 +32,6 @@ const GROWS_FROM_BUDGET_BYTES = 128 * MIB
 /** The pauses and heap sizes measured for one or more garbage collections. */
 export interface CollectionStats {
   readonly nowMs: number
-  /** The duration of each young collection, in ms. */
   readonly pausesMs: readonly number[]
   /**
    * The size of one semi-space of V8's young generation, in bytes. `oldBytes` is the memory used in the old generation.
@@ -102,9 +101,6 @@ export function limitYoungGeneration(heapBudgetBytes: number, hasAmpleMemory: bo
 export const collectionKindOf = (entry: PerformanceEntry): number =>
   ((entry as PerformanceNodeEntry).detail as { readonly kind: number }).kind
 
-/**
- * Measures V8's heap: the capacity of one semi-space of the young generation, and the bytes used in the old generation.
- */
 export function generationSizes(): Pick<CollectionStats, 'youngBytes' | 'oldBytes'> {
   const sizes = { youngBytes: 0, oldBytes: 0 }
   for (const {

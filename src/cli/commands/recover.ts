@@ -8,10 +8,6 @@ import { EXIT } from '../data/exit-codes.ts'
 import { Terminal } from '../output/terminal.ts'
 import { defineCommand } from '../parsing/command.ts'
 
-/**
- * How often the command checks whether every partition has a master again, and how long it keeps
- * checking, both in ms.
- */
 const POLL_INTERVAL_MS = 500
 const WAIT_TIMEOUT_MS = 60_000
 /**

@@ -42,7 +42,6 @@ export type ScaleAction =
   | { readonly kind: 'auto' }
   | { readonly kind: 'cancel' }
 
-/** Output and clock of `gokeydb scale`. */
 export interface ScaleIo extends CommandIo {
   /** Draws a line over the previous one. Undefined if the output is not a terminal. */
   readonly redraw: ((line: string) => void) | undefined

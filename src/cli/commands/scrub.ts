@@ -12,10 +12,6 @@ import { Terminal } from '../output/terminal.ts'
 import { jsonText } from '../output/text.ts'
 import { defineCommand } from '../parsing/command.ts'
 
-/**
- * How often the members are polled for the scrub's progress, in ms. `LINE_EVERY_MS` is how often progress is printed if
- * the output is not a terminal.
- */
 const POLL_INTERVAL_MS = 250
 const LINE_EVERY_MS = 10_000
 /**
@@ -49,10 +45,8 @@ still give way to clients. It lists what was repaired, what differs, and the key
 
 type MemberResponse = Omit<ScrubbedMember, 'progress'> & { readonly progress?: MemberProgress }
 
-/** Tracks one member's progress during a scrub. */
 class MemberScrubTracker {
   readonly name: string
-  /** The progress that the member last reported. */
   progress: MemberProgress | undefined
   /** The bytes read in this scrub, summed across restarts. */
   readBytes = 0

@@ -108,7 +108,6 @@ export class BackupCommandRunner {
   }
 }
 
-/** Shows the progress on stderr. */
 class ProgressReporter implements ProgressObserver {
   readonly #terminal: Terminal
   #shownAtMs: number

@@ -49,10 +49,6 @@ export class ImportReport {
     this.#run.say(`taken in part: ${keyName(omission)}: without ${omission.what}`, 'stderr')
   }
 
-  /**
-   * Prints the result of the import.
-   * @returns the exit code
-   */
   finish(result: ImportResult): number {
     const { source, dryRun, json } = this.#options
     const { failure, ...counts } = result

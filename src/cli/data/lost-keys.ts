@@ -17,7 +17,6 @@ export function lostLines({ count, named }: LostKeyList, isIncremental: boolean,
   ]
 }
 
-/** The lost keys as fields for `--json`. */
 export const lostFacts = ({ count, named }: LostKeyList): object => ({
   lostCount: count,
   lost: named.map(({ database, key }) => ({ db: database, ...bytesJson('key', key) }))

@@ -19,7 +19,6 @@ export interface Condition {
 
 export const FENCED_FLAG: Flag = { help: 'only if the "gokeydb lock" around this command still has its lock' }
 
-/** The flags of a command that writes one key. */
 export const WRITE_FLAGS = {
   'if-revision': { value: 'NUMBER', help: 'only if the key is still at this revision; 0 means that it does not exist' },
   'if-value': { value: 'VALUE', mayBeEmpty: true, help: 'only if the key has this value' },

@@ -12,7 +12,6 @@ import type { Machine } from './machine.ts'
 const { ok, skipped, warning } = createDiagnosisFactories('clock')
 
 const REQUEST_TIMEOUT_MS = 2000
-/** The clock skew from which nodes warn, in ms. */
 const SKEW_WARNING_MS = 2000
 export const SET_THE_CLOCK = 'Set the clock, and keep it right with NTP: timedatectl set-ntp true'
 

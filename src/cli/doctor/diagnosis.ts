@@ -21,7 +21,6 @@ export interface Diagnosis {
 
 type Maker = (code: string, what: string, next?: string) => Diagnosis
 
-/** Returns one function per severity, each of which creates a `Diagnosis` of that severity about `area`. */
 export function createDiagnosisFactories(area: Area): Readonly<Record<Diagnosis['severity'], Maker>> {
   const maker =
     (severity: Diagnosis['severity']): Maker =>
@@ -61,7 +60,6 @@ export function renderReport(found: readonly Diagnosis[], json: boolean): Outcom
   }
 }
 
-/** Wraps a sentence with a hanging indent after `head`. */
 const wrapHanging = (head: string, sentence: string): string[] =>
   wrapLines(oneLine(sentence), COLUMNS_MAX - head.length).map(
     (line, at) => `${at === 0 ? head : ' '.repeat(head.length)}${line}`

@@ -27,7 +27,6 @@ export interface Machine {
     multiaddrs: readonly string[],
     secrets: Pick<StartSettings, 'secret' | 'fallback'>
   ): Promise<Array<'accepted' | 'wrong_secret' | 'unresponsive'>>
-  /** Resolves a multiaddr that contains a DNS name. */
   resolveName(multiaddr: string): Promise<Resolution>
   /**
    * Searches the LAN by mDNS for the peers that a node with these settings would find. Unlike a node, `gokeydb doctor`

@@ -5,7 +5,6 @@ import { escapeControls, messageOf, PRIVATE_DIRECTORY_MODE, PRIVATE_FILE_MODE } 
 /** A log file that would exceed this size is renamed to `log.1.jsonl`, replacing the previous one. */
 export const LOG_SIZE_BYTES_MAX = 10 * 1024 * 1024
 
-/** The log of one node. */
 export interface LogFile {
   append(line: string): void
   close(): void

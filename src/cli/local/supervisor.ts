@@ -30,7 +30,6 @@ export interface SupervisorIo extends Clock {
   readonly openLog: (node: LocalNode) => LogFile
   /** The id of the living process that uses a data directory, if there is one. */
   readonly holderOf: (directory: string) => Promise<number | undefined>
-  /** Prints one line to the terminal. */
   readonly say: (line: string) => void
   readonly warn: (line: string) => void
 }

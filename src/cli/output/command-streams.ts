@@ -16,7 +16,6 @@ export interface Source {
   readonly file: string
 }
 
-/** The input and output of a command. */
 export class CommandStreams {
   readonly #stdio: Stdio
 

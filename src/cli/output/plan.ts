@@ -43,10 +43,6 @@ export function formatProgress(plan: Plan): string {
   return parts.join(', ')
 }
 
-/**
- * Says what a stalled plan is waiting for, and when it will be cancelled if it stays stalled. Returns an empty string
- * if the plan is not stalled.
- */
 export function formatWait({ waitingFor, stages }: Plan): string {
   if (waitingFor === '') return ''
   const deadlineMs = stages.find(({ state }) => state === 'running')?.deadlineMs

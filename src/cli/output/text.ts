@@ -93,7 +93,6 @@ export const UNKNOWN = 'unknown'
 /** What a command prints with `--json`. */
 export const jsonText = (value: unknown): string => `${JSON.stringify(value, undefined, 2)}\n`
 
-/** A path as it is typed in a shell. */
 export const quoteForShell = (path: string): string =>
   /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`
 

@@ -14,7 +14,6 @@ export interface SplitLine {
   readonly given: ReadonlyMap<string, readonly string[]>
   /** The positional arguments, including those after `--`. */
   readonly words: readonly string[]
-  /** The arguments after the first `--`. */
   readonly afterDashes: readonly string[]
 }
 
@@ -101,10 +100,6 @@ export class ArgumentReader<FlagName extends string = string> {
     )
   }
 
-  /**
-   * Converts a command-line argument that is a key or a value to bytes.
-   * @param source the argument's name, for error messages
-   */
   bytes(source: string, text: string): Buffer {
     // Rejects an argument that was not valid UTF-8. Node.js has already replaced the invalid bytes with U+FFFD, so
     // storing it would silently damage the data.

@@ -150,7 +150,6 @@ function validateFlags(
   return values.length > 1 && !isRepeatable ? [errorAt(typed, 'is given twice; keep one')] : []
 }
 
-/** The error for a flag that this command does not have. It names the commands that do. */
 function foreignFlag(command: CommandName, name: string): ConfigError {
   const having = COMMAND_NAMES.filter((each) => name in COMMANDS[each].flags)
   // The commands that accept this flag. `doctor` is omitted if it only inherits the flag from `start`.

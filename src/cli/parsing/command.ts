@@ -41,7 +41,6 @@ export interface CommandInfo {
 /** The commands by their names, in the order of the help. */
 export type CommandTable = Readonly<Record<string, CommandInfo>>
 
-/** One command of `gokeydb`. */
 export interface Command<Parsed, FlagName extends string = string> extends CommandInfo {
   readonly flags: Flags<FlagName>
   /** Parses the command's arguments, without side effects. The result is ignored if `args.reject` was called. */
@@ -72,7 +71,6 @@ export const flagsOf = (command: CommandInfo): ReadonlyArray<readonly [string, F
     ...(command.arguments === 'data' ? {} : { version: VERSION_FLAG })
   })
 
-/** The flags of all commands, by name. */
 export const allFlags = (commands: CommandTable): ReadonlyMap<string, Flag> =>
   new Map(Object.values(commands).flatMap(flagsOf))
 

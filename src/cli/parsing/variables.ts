@@ -10,7 +10,6 @@ import {
 } from '../../config/index.ts'
 import type { ConfigError } from '../../config/index.ts'
 
-/** Environment variables by name. */
 export type Environment = Readonly<Record<string, string | undefined>>
 
 const PREFIX = 'GOKEYDB_'

@@ -4,10 +4,6 @@ import { createLocalSigner } from './local-signer.ts'
 import type { ArgumentReader } from '../parsing/argument-reader.ts'
 import type { Host } from '../parsing/command.ts'
 
-/**
- * The source of a command's credentials: the value of `GOKEYDB_TOKEN`, or with `--data` or `GOKEYDB_DATA` a proof of
- * the key in that directory.
- */
 export type Access = { readonly token: string } | { readonly directory: string }
 
 /**

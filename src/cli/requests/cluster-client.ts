@@ -8,7 +8,6 @@ import type { NodeResponse, NodeClient } from './node-client.ts'
 export const WAIT_TIMEOUT_MS = 60_000
 /** The pause between two attempts of a request, in ms. */
 const RETRY_EVERY_MS = 500
-/** The timeout of one attempt of a request, in ms. */
 const ATTEMPT_MS = 8000
 /**
  * HTTP statuses of temporary errors, after which a retry may succeed: another cluster (421), overloaded (429), no quorum

@@ -6,7 +6,6 @@ import { isLoopbackHost } from '../../net/sockets/index.ts'
 import type { ReadinessReport } from '../../ports/index.ts'
 import type { Member, Partition, Status } from './responses.ts'
 
-/** The timeout of one request, in ms. */
 const TIMEOUT_MS = 10_000
 
 type Method = 'GET' | 'POST' | 'DELETE'
@@ -174,7 +173,6 @@ export class NodeClient {
     return parseRejection(body) ?? this.unexpectedResponse(status)
   }
 
-  /** The error for a response that does not come from a GoKeyDB node. */
   unexpectedResponse(status: number): Error {
     return new Error(`${this.url} does not respond like a GoKeyDB node (HTTP ${status}); check the address`)
   }
@@ -194,10 +192,6 @@ export const isLoopback = (url: string): boolean =>
  */
 export const plainIfLocal = (url: string): string => (isLoopback(url) ? url.replace(/^https/, 'http') : url)
 
-/**
- * Returns an error with the reason that a node gave for rejecting a request, or undefined if the response gives no
- * reason.
- */
 export function parseRejection(body: unknown): Error | undefined {
   const error = isObject(body) ? body['error'] : undefined
   return isObject(error) && typeof error['message'] === 'string' ? new Error(error['message']) : undefined

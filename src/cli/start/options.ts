@@ -27,7 +27,6 @@ export interface Options {
   readonly insecure: GivenValue | undefined
   /** The text that `gokeydb join` was given. */
   readonly invite?: GivenValue
-  /** Keys of the configuration file that environment variables set. */
   readonly environment: readonly KeyOverride[]
   /** Keys of the configuration file that flags set. */
   readonly flags: readonly KeyOverride[]
@@ -207,7 +206,6 @@ export const FLAG_OF_KEY: ReadonlyMap<string, string> = new Map(
 export const START_EXIT_TEXT =
   'Exit codes: 0 stopped, 1 failed while running, 2 bad usage or configuration (nothing was started or created).'
 
-/** `START_FLAGS` without the named flags. */
 export const startFlagsWithout = (...names: ReadonlyArray<keyof typeof START_FLAGS>): Flags =>
   Object.fromEntries(Object.entries(START_FLAGS).filter(([name]) => !names.some((each) => each === name)))
 

@@ -36,7 +36,6 @@ import type { GivenValue, Options } from './options.ts'
 export type LogLevel = (typeof LOG_LEVELS)[number]
 const LOG_LEVEL_DEFAULT: LogLevel = 'info'
 
-/** The validated settings with which a node starts. */
 export interface StartSettings extends Omit<NodeSettings, 'secret' | 'fallback' | 'tls'> {
   readonly secret: string | undefined
   readonly fallback: Fallback<string> | undefined

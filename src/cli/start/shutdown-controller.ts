@@ -6,7 +6,6 @@ import type { StopSignal } from './stop-signals.ts'
 /** How long the node gets to stop beyond its grace period, in ms. After that the process exits in any case. */
 const STOP_MS_MAX = 10_000
 
-/** What `ShutdownController` needs from the node. */
 export interface StoppableNode {
   /**
    * Leaves the cluster. Resolves with why the node has not left, or with undefined after `ShutdownController.onDeparted`.
@@ -44,7 +43,6 @@ export const drainMsOf = (configuredMs: number | undefined, isAtTerminal: boolea
 export interface StopIo {
   readonly log: Logger
   after(ms: number, body: () => void): void
-  /** Exits the process immediately, with the exit code for success. */
   exit(): void
   /** Exits the process immediately, with the exit code for failure. */
   fail(reason: string): void

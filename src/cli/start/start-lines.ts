@@ -24,10 +24,6 @@ export interface StartLinesIo {
   after(ms: number, body: () => void): void
 }
 
-/**
- * Prints the line `listening …` at once, and the line `ready …` with the same fields when the node is ready for the
- * first time.
- */
 export function printStartLines(node: ListeningNode, io: StartLinesIo): void {
   const fields = `${node.name} ${node.http} ${node.multiaddrs[0] ?? ''}`
   const check = (waitedMs: number): void => {

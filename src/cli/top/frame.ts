@@ -5,7 +5,6 @@ import { formatProgress, formatWait } from '../output/plan.ts'
 import type { Plan } from '../output/plan.ts'
 import { alignColumns, barText, COLUMNS_MAX, wrapLines } from '../output/text.ts'
 
-/** The state that `gokeydb top` displays. */
 export interface DashboardState {
   readonly url: string
   readonly overview: Json<Overview> | undefined

@@ -31,7 +31,6 @@ const PAGE_KEY_COUNT = 1000
 interface PagingOptions {
   /** Gets the error for each lost value, and the scan continues. Without it, the first is thrown. */
   readonly onLost?: ((error: GoKeyDbError) => void) | undefined
-  /** The most keys of one page. */
   readonly pageKeyCount?: number
   /** The most keys of the first page. Later ones grow, so that skipping keys does not cost a request for each. */
   readonly firstKeyCount?: number
@@ -46,7 +45,6 @@ export class BackendHandle {
   readonly updates = scopeToRequest(() => new UpdateQueue(this.#backlog()))
   readonly #startLeases: StartLeases = new Map()
   readonly streams = scopeToRequest(() => new StartingStreams(this.#startLeases))
-  /** The running queue workers. */
   readonly workers = new Set<{ close(): Promise<void> }>()
   readonly locks = scopeToRequest(() => new LockAcquirer())
   /** How many requests have failed by a fault of this backend's store. */

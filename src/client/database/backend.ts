@@ -63,7 +63,6 @@ export interface OperationResult {
   /** The key's revision, for `get`, `set`, `expire` and `persist`. */
   readonly revision?: number | undefined
   readonly expiresAtMs?: number | undefined
-  /** For `delete`: whether the key existed. */
   readonly deleted?: boolean | undefined
 }
 
@@ -102,7 +101,6 @@ export type ProgramResponse =
   /** The command with this index replied with an error, such as `WRONGTYPE …`. The earlier ones were rolled back. */
   | { readonly kind: 'rolled-back'; readonly command: number; readonly message: string }
 
-/** One end of a range of keys. */
 export interface Bound {
   readonly key: Bytes
   readonly isIncluded: boolean
@@ -260,7 +258,6 @@ export interface Backend {
    * Deletes the keys with a prefix. An empty prefix stands for the whole database. @returns how many keys were deleted
    */
   clear(database: number, prefix: Bytes, options: RequestOptions): Promise<number>
-  /** The number of keys of a database. */
   count(database: number, options: RequestOptions): Promise<number>
   /**
    * Streams a watch's events from a single node. If that node cannot continue, the stream ends or throws a temporary

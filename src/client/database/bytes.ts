@@ -43,7 +43,6 @@ export const isLongerThan = (bytes: Bytes, sizeBytesMax: number): boolean =>
 /** A string that identifies a key uniquely. Binary keys begin with a lone surrogate, which no valid text has. */
 export const identityOf = (key: Bytes): string => textOf(key) ?? `\ud800${bytesOf(key).join()}`
 
-/** Quotes a key for an error message. */
 export const quoteKey = (key: Bytes): string => JSON.stringify(shorten(lossyTextOf(key), 60))
 
 /** Compares keys in the store's byte order, which for strings may differ from that of `<`. */

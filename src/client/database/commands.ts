@@ -10,7 +10,6 @@ import type { CallOptions, CommandArgument, Reply } from './types.ts'
 import { addPrefix, resultLost } from './view.ts'
 import type { Scope, View } from './view.ts'
 
-/** Converts the error reply of a command. */
 export function commandError([name, first]: Command, message: string): GoKeyDbError {
   return unchangedError(
     message.startsWith('WRONGTYPE') ? 'wrong_type' : 'operation_invalid',

@@ -40,7 +40,6 @@ export function findLeaves(
   return Object.entries(part).flatMap(([name, each]) => findLeaves(each, [...path, name], matches, [...above, part]))
 }
 
-/** A copy of `value` whose parts at the paths are converted. */
 export function convertAt(value: unknown, paths: readonly Path[], convert: (part: unknown) => unknown): unknown {
   if (paths[0]?.length === 0) return convert(value)
   const below = new Map<string, Path[]>()

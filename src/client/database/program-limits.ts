@@ -22,7 +22,6 @@ export function programLength({ checks, commands }: Program): number {
   return length
 }
 
-/** Like `programLength`. */
 export function transactionLength({ checks, operations }: Transaction): number {
   let length = 0
   for (const each of checks) length += each.key.length + ('value' in each ? each.value.length : 0)

@@ -84,7 +84,6 @@ export function linkSignals(...signals: ReadonlyArray<AbortSignal | undefined>):
   return controller
 }
 
-/** Resolves after `ms`, or as soon as the signal aborts. */
 export const sleep = (ms: number, signal?: AbortSignal): Promise<void> =>
   new Promise((resolve) => {
     const cancel = after(ms, () => {

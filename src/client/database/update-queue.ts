@@ -37,7 +37,6 @@ export class UpdateQueue {
     this.#backlog = backlog
   }
 
-  /** Whether an update of one of these keys is queued or running. */
   isBusy(database: number, keys: readonly Bytes[]): boolean {
     return keys.some((key) => this.#queues.has(nameOf(database, key)))
   }

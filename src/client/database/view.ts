@@ -35,7 +35,6 @@ export function addPrefix({ prefix }: Pick<Scope, 'prefix'>, name: string, given
   return check(name, joinBytes(prefix, check(name, given)))
 }
 
-/** A stored key or channel as the view returns it. */
 export function removePrefix<Key>({ prefix, decodeKey }: View<unknown, Key>, stored: Bytes): Key {
   if (prefix === '') return decodeKey(stored)
   return decodeKey(typeof stored === 'string' ? stored.slice(prefix.length) : stored.slice(bytesOf(prefix).length))

@@ -27,7 +27,6 @@ export interface ExchangeListener {
 /** One request to one node, with an idle timeout that runs only while the caller waits for data. */
 export class HttpExchange {
   readonly url: string
-  /** The idle timeout, in ms. */
   silenceMsMax: number
   readonly #ended = new AbortController()
   readonly #listener: ExchangeListener | undefined

@@ -12,7 +12,6 @@ const PROBE_OTHER_TICKS = 2
 /** A node is frozen if it is still silent this long after another has responded: 1 s, as for an election. */
 const GRACE_TICKS = 4
 
-/** A request in flight. */
 export interface MonitoredRequest {
   /** Whether a healthy node may send nothing for seconds, as on a stream or a long poll. */
   readonly isLongLived: () => boolean

@@ -186,7 +186,6 @@ export class NodePool {
     return this.#router.hasSeveralMasters
   }
 
-  /** The node for the next request. */
   get current(): Node {
     return this.#current
   }

@@ -124,7 +124,6 @@ export class RequestBatcher {
   #requestCount = 0
   #inFlightCount = 0
   #inFlightLength = 0
-  /** The limit of `#load`. */
   #window = 1
   #latencyMsMin = Infinity
   /**
@@ -527,7 +526,6 @@ function encodeTransaction(transaction: Transaction, mayBeText = true): string {
   return mayBeText && json.length > TRANSACTION_SIZE_BYTES_MAX ? encodeTransaction(transaction, false) : json
 }
 
-/** Like `encodeTransaction`. */
 function encodeProgram(program: Program, isCompact = false): string {
   const { database, checks, commands } = program
   const json = JSON.stringify({

@@ -44,7 +44,6 @@ export interface Sender {
    * @throws {GoKeyDbError} `unreachable` or `tls_failed`, with the system's error as its cause
    */
   send(url: string, request: Outgoing, signal: AbortSignal): Promise<Incoming>
-  /** Closes all open connections. */
   close(): void
 }
 

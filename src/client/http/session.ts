@@ -18,7 +18,6 @@ export interface SlotPool {
 export const firstBucketOf = (database: number, firstKey: Bytes = ''): number =>
   database === 0 ? bucketOf(bytesOf(firstKey)) : databaseBucket(database)
 
-/** The idempotency keys of one client. */
 export class IdempotencySession {
   readonly id = randomId()
   /** The sequence number of the last write. */

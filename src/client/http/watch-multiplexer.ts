@@ -12,7 +12,6 @@ export class WatchMultiplexer {
   readonly #nodes: NodePool
   readonly #source: EventSource
   #streams: WatchStream[] = []
-  /** The stream that takes new watches. */
   #current: WatchStream | undefined
 
   constructor(nodes: NodePool, source: EventSource) {

@@ -120,7 +120,6 @@ export class WatchStream {
     else this.#changed.delete(inbox)
   }
 
-  /** Closes all watches. */
   fail(error: unknown): void {
     for (const inbox of this.#inboxes.values()) this.close(inbox, error)
     this.#changed.clear()

@@ -12,7 +12,6 @@ type Command<Kind> = Extract<AdmissionCommand, { readonly kind: Kind }>
 
 const OPEN: MapAdmission = { closedEpoch: undefined, invites: [], revoked: [] }
 
-/** Advice for the operator of a rejected node. */
 export const NEW_INVITE_ADVICE = 'run "gokeydb invite" on a member, and "gokeydb join" with what it prints'
 export const NO_INVITE_TEXT = `the cluster admits only invited nodes: ${NEW_INVITE_ADVICE}`
 export const REVOKED_TEXT = `this node was revoked; to use its machine again, move its data directory away, ${NEW_INVITE_ADVICE}`

@@ -46,9 +46,6 @@ export function describeBootstrap(setup: BootstrapSetup, { phase, record }: Boot
 /** The most discovered nodes that a report lists by name. */
 const NAMES_SHOWN_MAX = 10
 
-/**
- * Describes which peers an `expecting` node has discovered, how many are missing, and what else blocks the bootstrap.
- */
 function describeExpecting(setup: BootstrapSetup, record: BootstrapRecord, phase: ExpectingPhase): string {
   const bootstrapPeers = [...phase.bootstrapPeers.values()]
   const counted = withUniqueNames(setup, bootstrapPeers)

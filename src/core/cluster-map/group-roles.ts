@@ -1,6 +1,5 @@
 import type { MemberId } from '../../base/index.ts'
 
-/** The roles of a Raft group's members. */
 export interface GroupRoles {
   readonly voters: readonly MemberId[]
   /** Learners replicate the log and can serve reads, but no commit waits for them. */
@@ -34,7 +33,6 @@ export const isSameList = (a: readonly MemberId[], b: readonly MemberId[]): bool
 export const hasSameReplicas = (a: readonly MemberId[], b: readonly MemberId[]): boolean =>
   a.length === b.length && a.every((member) => b.includes(member))
 
-/** Whether two groups have the same voters and the same learners. */
 export const hasSameRoles = (a: GroupRoles, b: GroupRoles): boolean =>
   hasSameReplicas(a.voters, b.voters) && hasSameReplicas(a.learners, b.learners)
 

@@ -63,7 +63,6 @@ export function findPartition({ partitions }: ClusterMap, id: PartitionId): Plac
   return partition && { ...partition, position }
 }
 
-/** The partition to which the map assigns a bucket. */
 export function partitionAt(map: ClusterMap, bucket: Bucket): PlacedPartition {
   const partition = bucketsOf(map.partitions)[bucket]
   assert(partition !== undefined, 'the partitions of a map cover all buckets')

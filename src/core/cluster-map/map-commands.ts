@@ -197,10 +197,6 @@ function applyPlace(
 const justFailedText = (name: string): string =>
   `if ${name} has only just failed, try again once "gokeydb members" says that it cannot be reached`
 
-/**
- * Explains that a running member cannot leave while the configuration file assigns replicas to it, and what to do about
- * that.
- */
 export const placedByFileText = (name: string): string =>
   `the configuration places replicas on ${name}: first take it out of master_slaves and restart a member with that file, or ${justFailedText(name)}`
 

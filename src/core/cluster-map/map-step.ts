@@ -1,7 +1,6 @@
 import { toEpoch } from '../../base/index.ts'
 import type { ClusterMap, RejectionCode } from '../../../protocols/cluster/index.ts'
 
-/** The effect of a command on the map. */
 export type MapOutcome =
   | 'changed'
   /** The map is already as the command requests, for instance because the command was retried. */

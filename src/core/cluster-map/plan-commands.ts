@@ -18,10 +18,6 @@ import type { MapStep } from './map-step.ts'
 export const runningPlan = ({ plan }: ClusterMap): ScalePlan | undefined =>
   plan?.state === 'running' || plan?.state === 'cancelling' ? plan : undefined
 
-/**
- * The shape (number of partitions and placement) that a plan leads to: its goal or, if it is cancelled, the shape
- * before it.
- */
 export const goalOf = (plan: ScalePlan): ClusterShape =>
   plan.state === 'running' || plan.state === 'done' ? plan.to : plan.from
 
@@ -119,10 +115,6 @@ function beginPlan(map: ClusterMap, command: Scale): MapStep {
   return error === undefined ? step : reject(map, 'placement_impossible', error)
 }
 
-/**
- * The map's members, plus a new member for each of `names` that is not in the map yet. The nodes of these new members
- * have not joined yet.
- */
 function withNames(map: ClusterMap, names: readonly NodeName[]): Pick<ClusterMap, 'members' | 'memberIdMax'> {
   const members: MapMember[] = [...map.members]
   let idMax: number = map.memberIdMax

@@ -116,10 +116,6 @@ export const followedRequest = (
 ): SettingRequest | undefined =>
   requests.findLast((request) => request.setting === setting && request.state === 'accepted')
 
-/**
- * Returns the newest of the setting change `requests` that was caused by editing `setting` to `value` in any node's
- * configuration file.
- */
 export const editTo = (
   requests: readonly SettingRequest[],
   setting: SettingName,

@@ -13,7 +13,6 @@ import { runningPlan } from './plan-commands.ts'
  * one with the preceding buckets). They are only accepted while a plan runs or is being cancelled.
  */
 
-/** The number of buckets in a partition. */
 export const bucketCountOf = ({ range: { first, last } }: Pick<MapPartition, 'range'>): number => last - first + 1
 
 /** The id for the next new partition, given the highest id so far. Ids are never reused. */

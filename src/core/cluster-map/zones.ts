@@ -5,7 +5,6 @@ import { clusterVersionOf, memberById, memberByPeer } from './lookup.ts'
 import { reject, unchanged, type MapStep } from './map-step.ts'
 import { stayingMembers, withMember, zonesOf, type GivenZones } from './member-steps.ts'
 
-/** Gives the zone or the machine of a member. */
 type NameOf<Member> = (member: Member) => string | undefined
 type Topology<Member> = Readonly<Record<'zoneOf' | 'machineOf', NameOf<Member>>>
 
@@ -56,7 +55,6 @@ const lookUp = memoize((members: readonly MapMember[]) => {
   return { machines: machinesOf(joined), topology: topologyOf(joined) }
 })
 
-/** `topologyOf` for the members of a map. */
 export const topologyIn = (map: ClusterMap): Topology<MemberId> => lookUp(map.members).topology
 
 /** Returns a function that gives a member's machine, or undefined if the map does not have it. */

@@ -109,7 +109,6 @@ export const KEY_PREFIX = {
   referrers: 0xa0
 } as const
 
-/** Bytes that a data key has in addition to the client's key. */
 export const DATA_KEY_OVERHEAD_BYTES = 3
 /**
  * How many consecutive buckets share a shard of the key index. A page of keys takes one seek in each shard, and a
@@ -247,10 +246,8 @@ export const recordRanges = (): readonly KeyRange[] => [
   { from: single(KEY_PREFIX.log + 1), to: single(KEY_PREFIX.data) }
 ]
 
-/** The log records of all partitions. */
 export const allLogsRange = (): KeyRange => ({ from: single(KEY_PREFIX.log), to: single(KEY_PREFIX.log + 1) })
 
-/** The keys of a partition's log records. */
 export const logRange = (partition: PartitionId): KeyRange => ({
   from: partitionKey(KEY_PREFIX.log, partition),
   to: partitionKey(KEY_PREFIX.log, partition + 1)

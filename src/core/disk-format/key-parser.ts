@@ -85,10 +85,6 @@ export function parseDataKey(key: Uint8Array): DataKey {
   return { bucket: bucketAt(key), key: key.subarray(DATA_KEY_OVERHEAD_BYTES) }
 }
 
-/**
- * Extracts the sequence number of a chunk of the change history from the storage key of either of its two records
- * (label or changes).
- */
 export const sequenceOf = (key: Uint8Array): number => counterAt(key, 1)
 
 /** A key in readable form, for errors and logs. Never throws. */

@@ -41,7 +41,6 @@ export function decodeWithChecksum<Value>(key: Uint8Array, record: Uint8Array, r
   }
 }
 
-/** Encodes a message of `disk.proto` with its checksum. */
 export const encodeRecord = <Value>(key: Uint8Array, codec: MessageCodec<Value>, value: Value): Buffer =>
   encodeWithChecksum(key, (writer) => codec.writeFields(writer, value))
 
@@ -59,10 +58,6 @@ export const codingOf = <Id, Value>(keyOf: (id: Id) => Uint8Array, codec: Messag
   decode: (id: Id, record: Uint8Array): Value => decodeRecord(keyOf(id), codec, record)
 })
 
-/**
- * Like `decodeRecord`, but passes the decoded message through `convert`. If `convert` throws a `DecodeError`, the
- * record's key is added to its message.
- */
 export const decodeAndConvert = <Stored, Value>(
   key: Uint8Array,
   codec: MessageCodec<Stored>,

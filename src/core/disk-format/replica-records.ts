@@ -34,7 +34,6 @@ export interface ReplicaStateRecord {
   readonly appliedIndex: LogIndex
   readonly appliedTerm: Term
   readonly revision: Revision
-  /** The number of keys in all buckets of the partition. */
   readonly keyCount: number
   /** The partition's buckets and their key counts. Undefined for the system partition, which holds no buckets. */
   readonly slice: Slice | undefined

@@ -30,7 +30,6 @@ export const SEPARATE_STRING_BYTES = 256
 export interface RecordHeader extends Omit<StoredValue, 'value'> {
   /** The checksum of the whole record, with the value. */
   readonly checksum: number
-  /** The size of the record's value in bytes. */
   readonly sizeBytes: number
 }
 

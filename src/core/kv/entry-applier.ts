@@ -77,7 +77,6 @@ export interface EntryOptions {
  * has already decided whether each command may take effect at all.
  */
 export class EntryApplier {
-  /** The partition's newest revision. */
   revision: Revision
   /** The entry's changes for watches. Undefined without the option `listsChanges`. */
   readonly changes: Change[] | undefined

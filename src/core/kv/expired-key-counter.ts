@@ -76,7 +76,6 @@ export class ExpiredKeyCounter extends ExpiryIndexCounter {
     return past
   }
 
-  /** The number of expired keys in all databases. */
   get keyCount(): number {
     let keyCount = 0
     for (const database of this.#databases.keys()) keyCount += this.amountOf(database).keyCount

@@ -14,7 +14,6 @@ export interface Partition extends BucketRange {
   generation(bucket: Bucket, database: number): number
 }
 
-/** A position in a bucket's expiry index. */
 interface IndexPosition {
   readonly expiresAtMs: number
   readonly record: Uint8Array

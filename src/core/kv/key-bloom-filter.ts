@@ -22,10 +22,6 @@ export class KeyBloomFilter {
     this.#isCovered[bucket] = 1
   }
 
-  /**
-   * Adds a written record's key, if the filter is enabled for its bucket.
-   * @param text `recordText` of the record
-   */
   add(bucket: Bucket, text: string): void {
     if (this.#isCovered[bucket] === 1) this.insert(text)
   }

@@ -23,7 +23,6 @@ type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
  */
 const idOf = (bucket: Bucket, database: number): number => (database === 0 ? bucket : BUCKET_COUNT + database)
 
-/** The fields of a `Slice` that `PartitionCounters` maintains. */
 export type CountedSlice = Pick<Slice, 'range' | 'keyCounts' | 'sizeBytes' | 'catalog'>
 
 /**

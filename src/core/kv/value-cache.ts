@@ -155,7 +155,6 @@ export class ValueCache {
       this.#emptyOldest()
   }
 
-  /** Removes a key's value from the cache. `text` is the key as a string. */
   drop(text: string): void {
     const slot = this.#slotOf(textHash(text))
     if (slot < 0) return
@@ -245,10 +244,6 @@ export class ValueCache {
     this.#trim()
   }
 
-  /**
-   * Appends a cache entry for the key `text` to the newest slab (block of memory).
-   * @returns the entry's address
-   */
   #append(text: string, stored: StoredValue | undefined): number {
     const entryBytes = KEY + text.length + (stored?.value.length ?? 0)
     if (this.#end + entryBytes > this.#start + this.#slabs.length * this.#slabBytes) this.#addSlab()

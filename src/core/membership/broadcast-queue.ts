@@ -1,7 +1,6 @@
 import type { PeerId } from '../../base/index.ts'
 import type { MemberRecord } from '../../../protocols/membership/index.ts'
 
-/** An update that still has to be sent. */
 interface Update {
   readonly record: MemberRecord
   sentCount: number

@@ -25,7 +25,6 @@ interface Probe {
   readonly target: PeerId
   /** The target's generation when the probe began. The result of the probe says nothing about a later process. */
   readonly generation: Generation
-  /** The time at which the ping was last sent. */
   sentMs: number
   /** The number of times that the ping may still be sent again. */
   resendsLeft: number
@@ -142,7 +141,6 @@ export class FailureDetector {
     return true
   }
 
-  /** Whether a probe of the member is in flight. */
   isProbing(peer: PeerId): boolean {
     for (const { target } of this.#probes.values()) if (target === peer) return true
     return false

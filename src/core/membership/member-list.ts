@@ -57,7 +57,6 @@ export class MemberList {
     return this.overlay.watched
   }
 
-  /** The number of alive and suspect members. */
   get presentCount(): number {
     return this.ring.peers.length
   }
@@ -66,7 +65,6 @@ export class MemberList {
     return this.#members.get(peer)
   }
 
-  /** Whether the peer is listed as alive or suspect. */
   isPresent(peer: PeerId): boolean {
     const member = this.#members.get(peer)
     return member !== undefined && isPresent(member.record.health)
@@ -104,7 +102,6 @@ export class MemberList {
     this.#suspects.delete(peer)
   }
 
-  /** The suspect members with their suspicions. */
   *suspects(): IterableIterator<{ member: Member; suspicion: Suspicion }> {
     for (const peer of this.#suspects) {
       const member = this.#members.get(peer)
@@ -113,7 +110,6 @@ export class MemberList {
     }
   }
 
-  /** Dead and left members. */
   absent(): Member[] {
     return [...this.#members.values()].filter(({ record }) => !isPresent(record.health))
   }

@@ -278,10 +278,6 @@ export class Membership {
     ]
   }
 
-  /**
-   * For each kind of temporary per-peer state, such as a pending exchange of member lists, the number of peers that
-   * have it.
-   */
   get perPeer(): Readonly<Record<string, number>> {
     return {
       pendingExchanges: this.#exchange.pendingCount,

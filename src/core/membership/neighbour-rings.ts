@@ -71,13 +71,11 @@ export class NeighbourRings {
     return isNearest
   }
 
-  /** Forgets all members. */
   clear(): void {
     this.#nearest.fill(undefined)
     this.#distances.fill(Infinity)
   }
 
-  /** The distinct neighbours on all rings. */
   neighbours(): Set<PeerId> {
     const neighbours = new Set<PeerId>()
     for (const peer of this.#nearest) if (peer !== undefined) neighbours.add(peer)

@@ -133,7 +133,6 @@ function setHistory(collection: Collection, [last, deleted, added]: Element): vo
   stream.history = history
 }
 
-/** A collection's key and record. */
 export interface StoredCollection {
   readonly key: Uint8Array
   readonly type: CollectionType

@@ -3,13 +3,11 @@ import type { ByteString, Words } from '../../../protocols/kv/index.ts'
 import type { Protocol, Reply } from './reply.ts'
 import type { WorkMeter } from './work-meter.ts'
 
-/** One run of a script. */
 export interface ScriptCall {
   /** The SHA-1 of a script that the engine has cached. */
   readonly sum: string
   readonly keys: Words
   readonly args: Words
-  /** Whether the client called the script as read-only. */
   readonly isReadOnly: boolean
   /**
    * The CPU budget of the command or `MULTI` that runs the script. The Lua engine charges the script's time to it in
@@ -33,7 +31,6 @@ export interface ScriptEngine {
   /** Checks asynchronously that a script compiles. The error text, if any, begins with a Redis error code. */
   check(text: ByteString, done: (error: ByteString | undefined) => void): void
   has(sum: string): boolean
-  /** The text of a cached script. */
   textOf(sum: string): ByteString | undefined
   /**
    * Caches a script under its SHA-1 (`sum`). This may evict other scripts, but none that the commands now being

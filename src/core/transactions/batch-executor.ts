@@ -135,7 +135,6 @@ export class BatchExecutor {
     this.#needsKeyCount = requests.some(({ footprint }) => footprint.buckets === 'all')
   }
 
-  /** The newest revision that the batch has used. */
   get revision(): number {
     return this.#state.revision
   }

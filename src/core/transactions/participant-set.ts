@@ -23,7 +23,6 @@ export interface Participant {
   idempotencyBytesLeft: number
 }
 
-/** The participants of one batch. */
 export class ParticipantSet {
   readonly all: Participant[] = []
   readonly #byBucket = new Array<Participant | undefined>(BUCKET_COUNT).fill(undefined)

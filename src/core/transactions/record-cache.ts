@@ -17,7 +17,6 @@ export class MissingRecordError extends Error {
   override readonly name = 'MissingRecordError'
 }
 
-/** Identifies a record in a Map. */
 export const recordId = (type: RecordType, bucket: Bucket, name: ByteString): string =>
   type === 'key' ? `k${name}` : `${type[0]}${bucket} ${name}`
 
@@ -35,7 +34,6 @@ export class RecordCache {
   readonly #records = new Map<string, LockedRecord>()
   readonly #misses = new Map<string, RecordName>()
   readonly #prefetches = new Map<string, RecordName>()
-  /** The records that were fetched without their values. */
   readonly #withoutValues = new Map<string, RecordName>()
   /** Roots and tree records, which are parsed only once a tree record is missed. */
   #unparsed: Array<readonly [name: RecordName, text: ByteString]> = []

@@ -24,7 +24,6 @@ interface Context {
   readonly participants: ParticipantSet
   /** Gets the changes, because it frees the trees of the collections that they replace. */
   readonly keys: Keyspace
-  /** The routing bucket. */
   readonly bucket: Bucket
   readonly freeSpace: FreeSpace
 }

@@ -44,9 +44,6 @@ export class BallastFile {
     return this.#sizeBytes
   }
 
-  /**
-   * The bytes by which the file is smaller than `fullSizeBytes`. The result is 0 or negative if the file is complete.
-   */
   get missingBytes(): number {
     return this.fullSizeBytes - this.#sizeBytes
   }

@@ -18,7 +18,6 @@ const REFRESH_IDLE_INTERVAL_MS = 10_000
 const SHORT_SHARE = 1 / 8
 const SHORT_BYTES = 2 * 1024 ** 3
 
-/** The free and the total space of a file system. */
 export interface FileSystemSpace {
   readonly availableBytes: number
   readonly capacityBytes: number
@@ -77,7 +76,6 @@ export class FreeSpaceMeter {
   readonly #reserve: Reserve
   readonly #timer: NodeJS.Timeout
   #space: FileSystemSpace
-  /** The size of the reserve at the last measurement of the free space. */
   #reserveBytes: number
   /** The size of the ballast at the last measurement of the free space. */
   #ballastBytes = 0

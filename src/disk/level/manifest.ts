@@ -18,7 +18,6 @@ export interface Table {
 /** The field tags of a manifest record (LevelDB's db/version_edit.cc). Fields with other tags hold a single number. */
 const [COMPARATOR, LOG_NUMBER, COMPACT_POINTER, DELETED_TABLE, NEW_TABLE] = [1, 2, 5, 6, 7]
 
-/** The name of a file of LevelDB. */
 export const fileName = (number: number, extension: string): string => `${String(number).padStart(6, '0')}.${extension}`
 
 /**

@@ -16,7 +16,6 @@ const FORMAT_TEXT = `{ "format": ${FORMAT} }\n`
 const formatFile = (directory: string): string => join(directory, 'format.json')
 const markerFile = (directory: string): string => join(directory, 'database-exists.json')
 
-/** The directory of LevelDB's files. */
 export const databaseDirectory = (directory: string): string => join(directory, 'db')
 
 /** The subdirectory of the data directory that holds the segment files of the node's own write-ahead log. */

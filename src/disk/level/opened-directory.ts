@@ -19,6 +19,5 @@ export interface OpenedDirectory {
    * told from a new one.
    */
   readonly marked: boolean
-  /** Releases this process's claim on the directory. */
   readonly release: () => void
 }

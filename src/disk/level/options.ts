@@ -83,11 +83,6 @@ const compactionBytesOf = (options: LevelDiskOptions): number =>
  */
 export const BALLAST_SHARE = 0.4
 
-/**
- * The default options, scaled down for a small disk.
- * @param capacityBytes the size of the file system
- * @param databaseBytes the size of LevelDB's files
- */
 export function defaultLevelDiskOptions(capacityBytes: number, databaseBytes = 0): LevelDiskOptions {
   const { perDatabase, perDisk, bytesMax } = LARGE_BUFFER
   const largeBytes = Math.floor(Math.min(databaseBytes / perDatabase, capacityBytes / perDisk, bytesMax))

@@ -110,7 +110,6 @@ export class ReadVerifier {
     }
   }
 
-  /** Verifies each read as far as it has got. */
   verifyReads(reads: readonly RangeRead[], results: readonly RangeResult[]): void {
     const spans: Span[] = []
     for (const [at, { from, to, reverse, keys }] of reads.entries()) {

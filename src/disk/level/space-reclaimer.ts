@@ -139,10 +139,6 @@ export class SpaceReclaimer {
       })
   }
 
-  /**
-   * Compares the space that each range takes with the size of the data that should be in it, and compacts ranges with
-   * much garbage.
-   */
   async #search(): Promise<void> {
     const { spentBytes } = this.#free
     const writtenBytes = spentBytes - this.#seenBytes

@@ -85,7 +85,6 @@ export class TableIndex {
     this.#hits = new Uint8Array(heads.length)
   }
 
-  /** Compares a key with a block's upper bound. */
   #compare(key: Uint8Array, block: number): number {
     const index = this.#index
     const from = this.#blocks[4 * block]!

@@ -160,7 +160,6 @@ export class TableSet {
     }
   }
 
-  /** Deletes a retired table. */
   async drop(number: number): Promise<void> {
     this.#tables.delete(number)
     this.#indexes.delete(number)

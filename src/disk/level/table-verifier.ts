@@ -40,7 +40,6 @@ export class TableVerifier {
   readonly #checked = new Set<number>()
   /** The numbers of the tables in which a read has found damage. */
   readonly #suspects = new Set<number>()
-  /** The numbers of the tables that wait for `correct`. */
   readonly #correctable = new Set<number>()
   #isClosed = false
 

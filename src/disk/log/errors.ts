@@ -1,7 +1,6 @@
 import { DecodeError } from '../../base/index.ts'
 import { DiskError } from '../../ports/index.ts'
 
-/** Turns a `DecodeError` into a `DiskError`. */
 export function decodeOrCorrupt<Value>(decode: () => Value): Value {
   try {
     return decode()

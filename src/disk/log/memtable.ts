@@ -177,7 +177,6 @@ export class Memtable {
   }
 }
 
-/** An immutable snapshot of the memtable. */
 export class FrozenMemtable {
   readonly #changes: ReadonlyMap<string, DiskOperation>
   #order: string[] | undefined

@@ -51,11 +51,6 @@ export interface SegmentLogOptions {
   readonly moveBytes: number
 }
 
-/**
- * The default options of the segment log. Sizes are smaller on a small disk.
- * @param capacityBytes the size of the file system
- * @param batchBytesMax the database's `Disk.batchBytesMax`
- */
 export function segmentLogOptions(capacityBytes: number, batchBytesMax: number): SegmentLogOptions {
   const memtableBytesMax = Math.min(4 * MIB, batchBytesMax)
   return {

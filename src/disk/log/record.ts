@@ -23,16 +23,13 @@ const OPERATION_OVERHEAD_BYTES = 16
 
 export interface LogRecord {
   readonly at: Position
-  /** Where the next record begins. */
   readonly next: Position
   readonly operations: readonly DiskOperation[]
-  /** The operations, as encoded by `encodeOperations`. */
   readonly encoded: Uint8Array
   /** The whole encoded record, as a list of consecutive buffers. */
   readonly parts: readonly Uint8Array[]
 }
 
-/** The extents that hold the value of an operation in a log record. */
 export const extentsOf = (operation: DiskOperation): readonly Extent[] =>
   operation.kind === 'put' && isReference(operation.value) ? trustedExtentsOf(operation.value) : NO_EXTENTS
 const NO_EXTENTS: readonly Extent[] = []

@@ -108,9 +108,5 @@ export function describeDamage(stored: DiskEntry, reason: string): Damage {
   return head === undefined ? { key: stored.key, reason, bytes: stored.value } : { key: stored.key, reason, head }
 }
 
-/**
- * The size in bytes of an entry's key plus its value. If the entry only refers to a value in a segment file, the size
- * of that value counts.
- */
 export const loadedSizeOf = (entry: DiskEntry): number =>
   entry.key.length + (isReference(entry.value) ? sizeOf(chunksOrBytes(entry)) : entry.value.length)

@@ -41,7 +41,6 @@ const CLEAR_KEYS_MAX = 1024
 const bytesOf = (text: string): Uint8Array => Buffer.from(text, 'latin1')
 const sizeOf = (key: string, value: string | undefined): number =>
   value === undefined ? 0 : key.length + value.length + ENTRY_OVERHEAD_BYTES
-/** The least key after this one. */
 const successorOf = (key: Uint8Array): Uint8Array => Buffer.concat([key, Uint8Array.of(0)])
 
 /** A `Disk` whose contents are on the heap, and are lost with it. */

@@ -113,10 +113,6 @@ class TlsFileLoader {
     this.errors.push({ file, message: `${WHAT[file]} "${this.paths[file] ?? ''}" ${text}` })
   }
 
-  /**
-   * Reads and parses one of the TLS files. Undefined if the file is not configured, cannot be read, or `parse` returns
-   * an error text. Errors are added to `errors`.
-   */
   load<Parsed extends object>(
     file: TlsFileKind,
     parse: (text: string) => Parsed | string

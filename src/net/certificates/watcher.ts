@@ -18,7 +18,6 @@ export interface CertificateReport {
   readonly expiresAtMs: number
   /** SHA-256, as `openssl x509 -fingerprint -sha256` prints it. */
   readonly fingerprint: string
-  /** Whether the server requests client certificates. */
   readonly clientCertificates: boolean
   /** Set if the certificate is not valid now, or expires soon. */
   readonly warning: string | undefined

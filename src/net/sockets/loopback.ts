@@ -2,7 +2,6 @@ import { isIP } from 'node:net'
 
 const LOOPBACK = /^(?:(?:::ffff:)?127\.|::1$)/
 
-/** Whether an address, in the form that a socket reports, is a loopback address. */
 export const isLoopbackAddress = (address: string): boolean => LOOPBACK.test(address)
 
 /** Like `isLoopbackAddress`, for a host as people write it: an IP address without brackets, or a name. */

@@ -17,10 +17,6 @@ let shared: Buffer | undefined
  * waits for a long time keeps its whole slab in memory.
  */
 const SLAB_BYTES = 16 * 1024
-/**
- * The current slab: a buffer into which small inputs are copied from the shared read buffer (`shared`), one after
- * another.
- */
 let slab = Buffer.alloc(0)
 let slabMemory = slab.buffer
 let slabUsed = 0
@@ -65,10 +61,6 @@ export class SocketReader {
     if (this.#usesStream) socket.on('data', take)
   }
 
-  /**
-   * Whether the socket's input is read into one buffer that is shared with other sockets, instead of a new buffer for
-   * each read.
-   */
   get isShared(): boolean {
     return this.#isShared
   }

@@ -27,13 +27,8 @@ export class AddressProber {
   readonly #found: Libp2pMultiaddr[] = []
   readonly #onReachable: () => void
   #wake: () => void = () => {}
-  /** The errors of the unreachable addresses. */
   readonly errors: Error[] = []
 
-  /**
-   * Starts to probe all addresses in parallel.
-   * @param onReachable called for each reachable address
-   */
   constructor(addresses: readonly Libp2pMultiaddr[], onReachable: () => void) {
     this.#onReachable = onReachable
     for (const address of addresses) {

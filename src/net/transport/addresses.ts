@@ -19,7 +19,6 @@ export const peerOfMultiaddr = (address: Libp2pMultiaddr): string | undefined =>
 export const relayOfMultiaddr = (address: Libp2pMultiaddr): PeerId | undefined =>
   /\/p2p\/([^/]+)\/p2p-circuit/.exec(address.toString())?.[1] as PeerId | undefined
 
-/** An address as text, without its `/p2p/…`. */
 export const bareText = (address: Libp2pMultiaddr): string => withoutPeer(toMultiaddr(address))
 
 /** Converts libp2p's multiaddr object to this project's `Multiaddr`, which is a string. */

@@ -11,10 +11,8 @@ import { channelLimits } from '../../ports/index.ts'
 import type { ChannelLimit, ChannelName } from '../../ports/index.ts'
 import type { Priority } from './write-scheduler.ts'
 
-/** The protocol and limits of one channel. */
 export interface ChannelRules extends ChannelLimit {
   readonly protocol: string
-  /** The channel's priority on a busy connection. */
   readonly priority: Priority
 }
 

@@ -19,8 +19,6 @@ export const createCounters = () => ({
   snapshotsFailed: 0
 })
 
-/** The transport's own, writable counters. */
 export type Counters = ReturnType<typeof createCounters>
 
-/** Counters since the transport started. */
 export type TransportCounters = Readonly<Counters>

@@ -5,7 +5,6 @@ import { DIALLED_SELF, UNEXPECTED_PEER, WRONG_SECRET } from '../../ports/index.t
 export const LOOPBACK_ELSEWHERE =
   'it runs on another machine, and only a loopback address of it is known: start it with --listen /ip4/0.0.0.0/tcp/PORT'
 
-/** Why a dial failed. */
 export interface DialFailure {
   /** Text for the log of the node that dialled. */
   readonly reason: string

@@ -19,7 +19,6 @@ type OnHandshake = (address: Libp2pMultiaddr) => void
  */
 export type OnSilent = (isHandshaking: boolean) => void
 
-/** A dial in progress. */
 interface PendingDial {
   /** The peer id that the dial must reach, or undefined if any peer is acceptable. */
   readonly expectedPeer: string | undefined

@@ -40,7 +40,6 @@ const FEW_PEERS_MAX = 5
  */
 export class DhtDiscovery {
   readonly #host: DiscoveryHost
-  /** Controllers of the running searches. */
   readonly #searches = new Set<AbortController>()
   readonly #lookups = new Map<PeerId, number>()
   #lookupsRunning = 0

@@ -2,10 +2,6 @@ import { assert, concatBytes } from '../../base/index.ts'
 import type { ByteParts, Bytes } from '../../base/index.ts'
 import { FRAME_LENGTH_BYTES } from '../../ports/index.ts'
 
-/**
- * A `FrameQueue` compacts its array only when at least this many slots belong to frames that `take` has already
- * consumed.
- */
 const COMPACT_AT = 1024
 
 /**
@@ -55,7 +51,6 @@ export class FrameQueue {
     return true
   }
 
-  /** Drops all frames, and returns their number. */
   clear(): number {
     const { count } = this
     this.#frames = []

@@ -20,7 +20,6 @@ import { limitRecords } from './stored-records.ts'
 import type { StoredRecords } from './stored-records.ts'
 import { withOverrides } from './with-overrides.ts'
 
-/** The libp2p node underneath a transport. */
 export type Node = Libp2p<{ dht: KadDHT; relay: CircuitRelay; records: StoredRecords }>
 
 export interface NodeOptions {

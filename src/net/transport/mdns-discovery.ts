@@ -29,7 +29,6 @@ const FIRST_QUERY_COUNT = 3
 const QUIET_MS = 3000
 /** A node is listed for this many ms after its last response. Members query every 10 s, so one response may be lost. */
 const LISTED_MS = 25_000
-/** The most peers that are remembered, and the most addresses of each. */
 const PEERS_MAX = 256
 const PEER_ADDRESSES_MAX = 4
 /** The longest timer interval. It disables the mDNS package's periodic queries, leaving only the query at its start. */

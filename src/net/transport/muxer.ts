@@ -84,7 +84,6 @@ class MuxedConnection extends WrappedConnection {
   readonly muxer: StreamMuxer
   #isFlushRequested = false
   #framesWhileFull = 0
-  /** The receive limit of each stream, by stream id. */
   readonly #allowances = new Map<number, StreamReceiveLimiter>()
   /**
    * The number of streams that the peer has opened since `#countedSinceMs`, not counting those that it has both used

@@ -44,7 +44,6 @@ const DISK_WAIT_SHARE = 1 / 30
 
 /** The connections between nodes, over libp2p: TCP, noise, yamux, a private DHT. */
 export interface Libp2pTransport extends Transport {
-  /** A copy of the current counters. */
   counters(): TransportCounters
   /** Of the send queues of all peers and channels, the one that is nearest to its limit. */
   fullestQueue(): QueueUse
@@ -176,7 +175,6 @@ export class NodeTransport implements Libp2pTransport {
     })
   }
 
-  /** The direct connection to a peer, if it is a member and has one. */
   memberConnection(peer: string): Connection | undefined {
     return this.#links.get(peer)?.memberConnection
   }
@@ -339,10 +337,6 @@ export class NodeTransport implements Libp2pTransport {
     if (link.announcement <= before) link.announce()
   }
 
-  /**
-   * The connected peer that was reached at this address, unless the address's host name now resolves to another
-   * machine.
-   */
   async #connectedPeerAt(address: Libp2pMultiaddr): Promise<string | undefined> {
     const earlier = this.#peerByAddress.get(bareText(address))
     const peer = this.peerAt(toMultiaddr(address))

@@ -3,7 +3,6 @@ import type { Logger } from '../../base/index.ts'
 import { channelLimits, snapshotLimits } from '../../ports/index.ts'
 import type { NetworkIsolator } from './network-isolator.ts'
 
-/** The options of a transport. */
 export interface TransportOptions {
   /** The node's identity; see `loadOrCreateIdentity`. */
   readonly privateKey: PrivateKey
@@ -31,11 +30,9 @@ export interface TransportOptions {
   readonly isDiskBehind?: () => boolean
   /** Set if the fault lab may cut this node off from its peers. */
   readonly isolator?: NetworkIsolator | undefined
-  /** Overrides of `transportLimits`. */
   readonly limits?: Partial<TransportLimits>
 }
 
-/** The transport's limits. */
 export interface TransportLimits {
   /**
    * Maximum number of connections; further inbound ones are rejected. In a full mesh of 200 nodes, each node needs 199.
@@ -62,7 +59,6 @@ export interface TransportLimits {
   readonly handshakeTimeoutMs: number
   /** Maximum number of known peers, connected or not; further ones are ignored. */
   readonly peersMax: number
-  /** The maximum number of addresses that are kept for each peer. */
   readonly addressesPerPeerMax: number
   /**
    * Maximum number of simultaneous dials; further ones wait in a queue. With a higher value, a node joins a large
@@ -91,13 +87,11 @@ export interface TransportLimits {
   readonly relayCheckMs: number
   /** Every this many ms, one of the relayed peers is dialled directly. */
   readonly directRetryMs: number
-  /** Timeout for opening a stream on an open connection. */
   readonly streamOpenTimeoutMs: number
   /** A stream with unsent bytes is reset if the peer reads nothing for this many ms. */
   readonly drainTimeoutMs: number
   /** A snapshot stream is aborted after this many ms without progress. */
   readonly snapshotStallMs: number
-  /** Maximum number of inbound snapshot streams per connection. */
   readonly snapshotsPerPeerMax: number
   /** Maximum number of inbound snapshot streams of all peers together. */
   readonly snapshotsMax: number
@@ -116,7 +110,6 @@ export interface TransportLimits {
    * between two refreshes of the DHT's routing table.
    */
   readonly discoveryIntervalMs: number
-  /** Timeout of one DHT lookup. */
   readonly lookupTimeoutMs: number
   /**
    * Minimum ms between two DHT lookups of one peer. Also the minimum between two searches for members while this node

@@ -51,7 +51,6 @@ export class OutboundChannel implements Writer {
     return this.#stream !== undefined && this.#queue.count > 0
   }
 
-  /** Number of waiting frames. */
   get queued(): number {
     return this.#queue.count
   }

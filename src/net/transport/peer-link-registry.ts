@@ -117,7 +117,6 @@ export class PeerLinkRegistry implements LinkHost {
     return idle !== undefined
   }
 
-  /** The bytes and the limit of the send queue that is nearest to its limit. */
   fullestQueue(): { readonly used: number; readonly limit: number } {
     let fullest = { used: 0, limit: this.limits.sendQueueBytesMax }
     for (const link of this.#links.values()) {

@@ -21,7 +21,6 @@ import type { TransportLimits } from './options.ts'
 import { closeConnection, hasOwnStreams, waitAtMost } from './stop-node.ts'
 import { WriteScheduler } from './write-scheduler.ts'
 
-/** What a link needs from its transport. */
 export interface LinkHost {
   readonly limits: TransportLimits
   readonly counters: Counters
@@ -84,18 +83,12 @@ export class PeerLink implements ChannelHost {
   readonly #channels = new Map<ChannelName, OutboundChannel>()
   readonly #backoff: Backoff
   #addresses: Libp2pMultiaddr[] = []
-  /** The address at which this node last reached the peer. */
   #lastReachedAddress: string | undefined
   /** The remote address of the last direct connection to the peer, whichever side dialled. */
   #lastSeenAt: Libp2pMultiaddr | undefined
-  /**
-   * The connection whose address was reported to the node in the `peer-connected` event. Undefined if the peer is not
-   * connected.
-   */
   #announcedConnection: Connection | undefined
   #announcement = 0
   #connectedAtMs = 0
-  /** Whether the connection that ended last was relayed. */
   #wasRelayed = false
   /** The relayed connections that are being replaced by a direct one. */
   readonly #leaving = new Set<Connection>()
@@ -295,10 +288,6 @@ export class PeerLink implements ChannelHost {
     connection.abort(new Error('replaced by a newer connection'))
   }
 
-  /**
-   * Starts to use a connection to the peer that was kept waiting (in `#waiting`), and accepts the streams that the peer
-   * has opened on it meanwhile.
-   */
   #admit(connection: Connection): void {
     const streams = this.#waiting.get(connection)
     if (streams === undefined) return
@@ -475,7 +464,6 @@ export class PeerLink implements ChannelHost {
     return seenAt === undefined || !isLoopbackMultiaddr(address.toString()) || !isOnAnotherMachine(seenAt)
   }
 
-  /** Whether this node last reached the peer at this address. */
   #isLastReached(address: Libp2pMultiaddr): boolean {
     return bareText(address) === this.#lastReachedAddress
   }

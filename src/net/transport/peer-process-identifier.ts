@@ -90,10 +90,6 @@ export class PeerProcessIdentifier {
     return this.#identities.get(connection)?.listening ?? toMultiaddr(connection.remoteAddr)
   }
 
-  /**
-   * Rejects a new connection: sends `frame`, which gives the reason, on the cluster channel, and then closes the
-   * connection without further use.
-   */
   async reject(connection: Connection, frame: Uint8Array): Promise<void> {
     const { protocol } = channelTable.cluster
     try {

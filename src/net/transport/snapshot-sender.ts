@@ -46,9 +46,6 @@ export async function sendSnapshot(
   }
 }
 
-/**
- * An it-pipe transform: prefixes each frame with its length, and cuts the result into chunks that each fit in one send.
- */
 function lengthPrefixed(
   onProgress: () => void
 ): (source: AsyncIterable<Uint8Array>) => AsyncGenerator<Uint8Array, void, undefined> {

@@ -11,7 +11,6 @@ const BYTES_PER_WAIT = 192 * 1024
 /** How often a stream polls the disk while the disk is behind with its writes, in ms. */
 const DISK_CHECK_MS = 20
 
-/** The disk to which incoming snapshots are written. */
 export interface ReceivingDisk {
   /**
    * Whether the disk has such a backlog from earlier writes that more data would soon stall all writes, including those

@@ -101,7 +101,6 @@ export async function closeConnection(connection: Connection): Promise<void> {
 export const hasOwnStreams = ({ streams }: Connection): boolean =>
   streams.some(({ protocol }) => protocol.startsWith('/gokeydb/') && protocol !== DHT_PROTOCOL)
 
-/** Waits for the work, but for at most `timeoutMs`. */
 export async function waitAtMost(timeoutMs: number, work: void | Promise<unknown>): Promise<void> {
   const timeout = Promise.withResolvers<void>()
   using _timer = setTimeout(timeout.resolve, timeoutMs)

@@ -59,7 +59,6 @@ export interface AuthenticatorOptions {
   readonly limits?: ClientLimiter
 }
 
-/** The credentials that a request presents. */
 export interface PresentedCredentials {
   readonly secret?: string | undefined
   /** The user name. Only the Redis protocol has one. */

@@ -66,7 +66,6 @@ export class ClientUsage implements Holder {
     this.countBytes(sizeBytes)
   }
 
-  /** Counts bytes that the client has sent or is being sent. */
   countBytes(sizeBytes: number): void {
     this.#bytes?.spend(sizeBytes, performance.now())
   }

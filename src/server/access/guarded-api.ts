@@ -73,16 +73,12 @@ function authorizeSteps(
   return error
 }
 
-/** Applies `Principal.scopeIdempotencyKey` to a step. */
 function scopeStep(principal: Principal, database: number, step: ProgramStep): ProgramStep {
   if (step.idempotency === undefined) return step
   const key = principal.scopeIdempotencyKey(database, step.idempotency.key)
   return { ...step, idempotency: { ...step.idempotency, key } }
 }
 
-/**
- * Returns the error for the first key in a block that the principal may not write, or undefined if it may write all.
- */
 function authorizeBlock(principal: Principal, { keys }: Block): KvErrorDetail | undefined {
   let error: KvErrorDetail | undefined
   try {

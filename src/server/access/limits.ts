@@ -74,9 +74,6 @@ export class ClientLimiter {
   readonly coordinatorRpcs: ResourceBudget
   readonly slice = new TimeSliceScheduler()
   readonly shared = new RequestCoalescer(this.slice)
-  /**
-   * Connections whose client has not been granted access yet, grouped by the client's address block (`addressBlockOf`).
-   */
   readonly anonymous = new FairQueue<string, ConnectionPermit>()
   /** The one record of resource usage that is shared by all clients that have not been authenticated yet. */
   readonly anonymousClient = new ClientUsage(ANONYMOUS.name)

@@ -74,7 +74,6 @@ export class Principal {
     return !NAMES_WITHOUT_CREDENTIALS.includes(this.name)
   }
 
-  /** Whether the principal has this permission for any key at all. */
   hasPermission(permission: Permission): boolean {
     return this.isAdmin || (permission === 'read' ? this.#readable : this.#writable).length > 0
   }

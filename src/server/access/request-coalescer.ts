@@ -1,8 +1,5 @@
 import type { TimeSliceScheduler } from './time-slice.ts'
 
-/**
- * The outcome of a computation that several requests share: a function that returns its result, or throws its error.
- */
 export type Outcome<Result> = () => Result
 
 /** Schedules a connection's work in time slices. `ConnectionPermit` implements this interface. */

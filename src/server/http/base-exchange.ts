@@ -48,7 +48,6 @@ export interface HttpResponse {
   readonly large: LargeResponse | undefined
 }
 
-/** Writes the body of a streamed response. */
 export interface BodyWriter {
   /** The bytes that the kernel has not taken yet. */
   unsentBytes(): number

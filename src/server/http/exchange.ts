@@ -44,7 +44,6 @@ export class Exchange extends BaseExchange {
    */
   #isContinued = false
   #isBodyRejected = false
-  /** Whether the `BodyQueue` has rejected the request. */
   #isShed = false
   #leaveBodyQueue: (() => void) | undefined
 
@@ -78,7 +77,6 @@ export class Exchange extends BaseExchange {
     return this.request.url ?? ''
   }
 
-  /** Whether all of the request was read. */
   get isComplete(): boolean {
     return this.request.complete
   }

@@ -16,7 +16,6 @@ const byPath = byPathAndMethod(routes)
 export const requiredPermissionOf = (method: string, path: string): RequiredPermission =>
   method === 'OPTIONS' ? 'nothing' : (byPath.get(path)?.get(method)?.need ?? 'read')
 
-/** Sends a request to its route. */
 export function dispatch(exchange: Exchange): void {
   const { method, path, request } = exchange
   const found = byPath.get(path)?.get(method)

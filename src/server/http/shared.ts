@@ -9,7 +9,6 @@ import type { MiddlewareChain } from './middleware/hooks.ts'
 import type { RequestCounter } from './middleware/request-counter.ts'
 import type { WatchUpdate } from './store/watch-update.ts'
 
-/** What all requests of one server share. */
 export interface HttpShared {
   /**
    * The node's API for a client without any permissions. A request that has passed access control uses

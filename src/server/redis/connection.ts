@@ -195,9 +195,6 @@ export class Connection implements ReplyListener {
     if (changed.push(this) === 1) process.nextTick(flushChanged)
   }
 
-  /**
-   * Writes the finished replies to the socket in command order, and resumes the commands that waited for those replies.
-   */
   flush(nowMs: number): void {
     const socket = this.#socket
     this.#isChanged = false

@@ -243,16 +243,11 @@ export class CommandDispatcher implements Context, JobHost {
     })
   }
 
-  /** Completes all pending commands with this reply. */
   abortPending(reply: Reply): void {
     this.#burst?.divide()
     this.#replies.abortPending(reply)
   }
 
-  /**
-   * Dispatches one parsed command, whose reply goes to `pending`.
-   * @param words the command's name and arguments
-   */
   take(words: Args, pending: PendingCommand): void {
     const { session } = this
     const { queued } = session

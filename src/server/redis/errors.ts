@@ -139,7 +139,6 @@ const DROPPED = tryAgain('the client closed its side of the connection while the
 /** The error at the connection limit, in Redis' wording, which clients recognize. */
 export const TOO_MANY_CLIENTS = 'ERR max number of clients reached'
 
-/** The reply to a failure of the store. */
 export function failureReply(detail: KvErrorDetail): ErrorReply {
   if (detail === CLIENT_LEFT) return DROPPED
   if (detail === NO_CONNECTIONS_LEFT) return errorReply(TOO_MANY_CLIENTS)

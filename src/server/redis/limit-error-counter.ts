@@ -1,5 +1,4 @@
 const MINUTE_MS = 60_000
-/** An error counts as recent for about this many minutes. */
 const RECENT_MINUTES = 10
 
 /**

@@ -174,7 +174,6 @@ export class ReplyQueue implements ReplyOrder {
     return this.#commands.length
   }
 
-  /** The sequence number of the next command. */
   get nextOrder(): number {
     return this.#nextOrder
   }
@@ -298,7 +297,6 @@ export class ReplyQueue implements ReplyOrder {
     else log.info('redis command', fields)
   }
 
-  /** Completes all pending commands with this reply. */
   abortPending(reply: Reply): void {
     for (const command of this.#commands) if (command.reply === undefined) command.setReply(reply)
   }

@@ -54,7 +54,6 @@ export class RedisServer implements OtherProtocol {
   #stopped: Promise<void> | undefined
   #onEmpty: (() => void) | undefined
 
-  /** @param gate authenticates clients */
   constructor(node: RedisNode, options: RedisOptions, log: Logger, gate = new Authenticator(node, log)) {
     this.#state = new ServerState(node, options, gate, log)
     this.#log = log

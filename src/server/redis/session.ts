@@ -54,7 +54,6 @@ export interface QueuedTransaction {
   stepBytes: number
 }
 
-/** The keys that the connection is watching with `WATCH`. */
 export interface WatchedKeys {
   readonly database: number
   /** `NodeApi.recoveryCount` at the first `WATCH`. A recovery may undo writes, so the checks prove nothing after it. */

@@ -86,7 +86,6 @@ export class BackupFileManager implements AsyncDisposable {
   }
 }
 
-/** An error's message, with advice to set TMPDIR if the disk is full. */
 export const withSpaceAdvice = (error: unknown): string =>
   `${messageOf(error)}${(error as NodeJS.ErrnoException).code === 'ENOSPC' ? `; if ${tmpdir()} is full, set TMPDIR to a directory with more free space` : ''}`
 

@@ -13,7 +13,6 @@ import type { ProgressObserver } from './progress.ts'
 import { BackupReader } from './reader.ts'
 
 export interface BackupRequest {
-  /** The destination: a path or a sink. */
   readonly to: string | ((bytes: Buffer) => Promise<void>)
   /** The paths of the earlier backups that an incremental one builds on, oldest first. Empty for a full one. */
   readonly bases: readonly string[]

@@ -94,7 +94,6 @@ export async function writeBackup(
   return await attempt!.end()
 }
 
-/** The backup of one point in time. */
 class BackupAttempt {
   readonly #plan: BackupPlan
   readonly #writer: BackupWriter

@@ -41,7 +41,6 @@ const BLOCK_MAX = {
 } as const
 const NO_BYTES = Buffer.alloc(0)
 
-/** Whether the key is a string, or a collection with a single part. */
 const isSinglePart = ({ part }: NewKey): boolean => part === undefined || (part.number === 0 && part.isLast)
 const hasCollections = (keys: Buffer): boolean => countKeys(keys, ({ part }) => part !== undefined) > 0
 

@@ -16,7 +16,6 @@ import { BackupReader } from './reader.ts'
 
 /** How many increments are read side by side. More are merged in groups first, into temporary files. */
 const FAN_IN = 32
-/** How many bytes of keys are sorted in memory. */
 const RUN_BYTES = 16 * MIB
 const PAGE_BYTES = 128 * 1024
 
@@ -32,7 +31,6 @@ const mergeAll = (sources: readonly Source[], merge: (older: Keys, newer: Keys) 
     ? sources[0]!()
     : merge(mergeAll(sources.slice(0, sources.length >> 1), merge), mergeAll(sources.slice(sources.length >> 1), merge))
 
-/** Stores a stream in a temporary file. */
 async function spill(files: BackupFileManager, keys: Keys | Iterable<readonly SavedKey[]>): Promise<Source> {
   const file = await files.temporary()
   const sizes: number[] = []

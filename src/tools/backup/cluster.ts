@@ -171,7 +171,6 @@ export async function readPage(
   return { keys: toWallClockExpiries(Buffer.from(body.buffer, body.byteOffset, body.length), exported), cursor: next }
 }
 
-/** What the keys of `SYSTEM_KEYS` say. */
 export interface SystemState {
   readonly systemKeyCount: number
   /** Describes the restore that is running or was interrupted, if there is one. */

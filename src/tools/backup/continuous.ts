@@ -39,7 +39,6 @@ export interface ContinuousRequest {
   readonly onError: (error: unknown) => void
 }
 
-/** The chain that is being extended. */
 interface OpenChain {
   readonly folder: string
   readonly full: Backup

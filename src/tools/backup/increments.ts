@@ -89,7 +89,6 @@ export async function* changesBetween(before: Keys, now: Keys, tap: (batch: read
   if (changes.length > 0) yield changes
 }
 
-/** Reads a stream key by key. */
 class KeyCursor {
   readonly #source: AsyncIterator<readonly SavedKey[]>
   #batch: readonly SavedKey[] = []

@@ -65,7 +65,6 @@ export class KeyDigest {
     this.#hash.update(page)
   }
 
-  /** Finishes the hash, and returns it. */
   sha256(): string {
     return this.#hash.digest('hex')
   }

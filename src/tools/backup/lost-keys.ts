@@ -6,7 +6,6 @@ export const LOST_NAMED_MAX = 10_000
 
 export type KeyName = Pick<SavedKey, 'database' | 'key'>
 
-/** Formats a key and its database for messages. */
 export const keyName = ({ key, database }: KeyName): string =>
   `${isUtf8(key) ? JSON.stringify(Buffer.from(key).toString()) : `0x${Buffer.from(key).toString('hex')}`} of database ${database}`
 
@@ -19,7 +18,6 @@ export const isLost = ({ value }: SavedKey): boolean => value === undefined
 /** The keys whose values the cluster had lost when a backup was taken. */
 export class LostKeyList {
   count = 0
-  /** The first `LOST_NAMED_MAX` lost keys. */
   readonly named: KeyName[] = []
 
   add(keys: readonly KeyName[]): void {

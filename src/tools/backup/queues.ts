@@ -18,14 +18,12 @@ import { keyName } from './lost-keys.ts'
 import type { KeyName } from './lost-keys.ts'
 import type { ProgressObserver } from './progress.ts'
 
-/** How many queues are activated concurrently. */
 const CONCURRENCY = 16
 /** A field that BullMQ writes into the hash `meta` of each queue. */
 const BULLMQ_FIELD = 'opts.maxLenEvents'
 
 export const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1')
 
-/** A set of queues, each named by its database and the prefix of its keys. */
 export class QueueSet {
   readonly #queues = new Map<string, KeyName>()
 
@@ -66,12 +64,10 @@ export class SavedQueues {
     }
   }
 
-  /** The library's queue that has this key. */
   ownOf({ database, key }: KeyName): KeyName | undefined {
     return this.own.size === 0 ? undefined : this.own.get(database, queuePrefixOf(keyText(key)))
   }
 
-  /** The library's queue whose staged key this is. */
   stagedOf({ database, key }: KeyName): KeyName | undefined {
     const text = keyText(key)
     return isQueueKey(text) ? this.own.get(database, text.replace(/~[a-z]+$/, ':')) : undefined

@@ -16,7 +16,6 @@ export interface RejectedKey {
   readonly reason: string
 }
 
-/** What happened to the keys of a block: their counts by outcome, and the rejected keys. */
 export interface BlockOutcome extends BlockCounts {
   readonly rejected: readonly RejectedKey[]
 }

@@ -19,7 +19,6 @@ const RENEW_EVERY_MS = 5000
 /** A range that never has keys. Reading it renews an export without disk I/O. */
 const NO_KEYS = { first: 0, last: 0, database: 1 } as const
 
-/** The options and callbacks of `walk`. */
 export interface Walk {
   readonly clusterId?: string
   /** The first bucket to read; `last` is the last one. Default: all buckets. */

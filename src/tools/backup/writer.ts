@@ -10,7 +10,6 @@ import type { Mark } from './reader.ts'
 /** The size at which a block is closed. It bounds a reader's memory, and how precisely damage is located. */
 const BLOCK_BYTES_TARGET = 256 * 1024
 
-/** Writes a backup into an empty file. */
 export class BackupWriter {
   readonly #file: FileHandle
   #mark: Mark = { ...START, sizeBytes: 0 }

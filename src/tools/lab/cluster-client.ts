@@ -32,7 +32,6 @@ export interface ClusterClient {
   close(): void
 }
 
-/** How to reach a node of this machine. */
 export interface NodeEndpoint {
   readonly url: string
   readonly token: string

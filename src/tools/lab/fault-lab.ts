@@ -37,7 +37,6 @@ const ENDED = { kill: 'is started again', freeze: 'is thawed', cut: 'is reconnec
  */
 export type ProcessState = Extract<LabNodeState, 'starting' | 'running' | 'stopped' | 'by_hand'>
 
-/** The nodes' processes, by name. */
 export interface Processes {
   stateOf(name: string): ProcessState
   /**
@@ -58,7 +57,6 @@ export interface LabWorld extends Clock {
   /** False on Windows, which has no SIGSTOP. */
   readonly canFreeze: boolean
   readonly newClient: () => ClusterClient
-  /** Prints one line to the terminal. */
   readonly say: (line: string) => void
 }
 

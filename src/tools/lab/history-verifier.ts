@@ -8,7 +8,6 @@ export type WriteOutcome = 'acknowledged' | 'rejected' | 'unknown'
 export interface Write {
   readonly key: string
   readonly value: string
-  /** The node that the write was sent to. */
   readonly node: string
   readonly outcome: WriteOutcome
 }
@@ -35,10 +34,6 @@ export class HistoryVerifier {
     this.#counts[outcome]++
   }
 
-  /**
-   * Checks that a read through `node`, made right after the write was acknowledged, returned (`found`) the written
-   * value.
-   */
   read({ key, value, node: writer }: Write, node: string, found: string | undefined): void {
     this.#counts.reads++
     if (found !== value)

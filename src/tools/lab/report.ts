@@ -65,7 +65,6 @@ export interface CheckReport extends CheckCounts {
 
 export interface LabReport {
   readonly available: true
-  /** The name of the node that sent this report. */
   readonly node: string
   readonly nowMs: number
   /**

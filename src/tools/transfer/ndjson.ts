@@ -157,7 +157,6 @@ function parseElement(json: unknown, type: CollectionType, encoding: unknown): E
 
 const isStreamId = (value: unknown): value is string => typeof value === 'string' && STREAM_ID.test(value)
 
-/** A line with elements of a collection. */
 export interface CollectionLine extends Elements {
   /** A large collection spans several lines. This is the index of this line among them, from 0. */
   readonly number: number

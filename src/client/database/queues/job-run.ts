@@ -11,7 +11,6 @@ import type { FailedJob, Job } from './types.ts'
 /** How long a handler gets to return after its signal has aborted, before its job goes to another worker, in ms. */
 const RETURN_WAIT_MS = 500
 
-/** Why a worker aborts a run. */
 const ABORTS = {
   timeout: { usesAttempt: true, code: 'aborted', text: "has exceeded its worker's timeout" },
   blocked: { usesAttempt: true, code: 'lease_lost', text: 'has lost its lease, because the event loop was blocked' },
@@ -27,7 +26,6 @@ export class JobRun {
   readonly job: Job<Bytes>
   /** Set if this is a run of `onFailed`. */
   readonly failure: Omit<FailedJob, 'data'> | undefined
-  /** The job's uid as it is stored. */
   readonly uid: Bytes
   readonly token: string
   /** The trace context of the call that added the job, as JSON. */

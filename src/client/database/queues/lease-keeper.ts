@@ -28,7 +28,6 @@ export class LeaseKeeper {
     this.#renew = renew
   }
 
-  /** Keeps the leases until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
     const intervalMs = Math.ceil(this.#leaseMs * RENEW_SHARE)
     void this.#probe(intervalMs, signal)

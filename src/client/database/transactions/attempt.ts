@@ -16,7 +16,6 @@ const OPERATION_COUNT_MAX = 10_000
 export type ReadCommand = readonly [name: string, key: Bytes, ...Bytes[]]
 
 export interface Write {
-  /** The key that the commands change. */
   readonly key: Bytes
   readonly commands: MaybePromise<readonly Command[]>
   /** Converts an error reply. Default: `commandError`. */
@@ -72,7 +71,6 @@ export class Attempt {
     return this.readKeys.filter((key) => this.writesOf(key).length > 0)
   }
 
-  /** Rejects a view of another client or database. */
   checkScope(view: Scope): void {
     checkScope(view, this.#scope)
   }

@@ -81,7 +81,6 @@ function rejectOptions(options: CallOptions | undefined): void {
     throw invalidArgument('options', 'cannot have a signal or a timeout in a transaction; give them to db.transaction')
 }
 
-/** Adds each operation to a transaction. */
 export function createTransactionExecutor(attempt: Attempt, scope: Scope): Executor<true> {
   attempt.checkScope(scope)
   const checkReadable = ([, key]: ReadCommand, options: CallOptions | undefined): void => {

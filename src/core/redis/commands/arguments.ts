@@ -11,11 +11,9 @@ const FLOAT_BYTES_MAX = 512
 /** The minimum encoded size of one element of an array reply, in bytes. */
 const ELEMENT_BYTES_MIN = 6
 
-/** Lower-cases a command name or option. */
 export const word = (arg: ByteString | undefined): string =>
   arg === undefined || arg.length > 32 ? '' : arg.toLowerCase()
 
-/** Truncates an argument for an error message. */
 export const truncateForError = (arg: ByteString | undefined): ByteString => arg?.slice(0, 128) ?? ''
 
 /** Returns a mandatory argument, such as an option's value. Throws a syntax error if the argument is missing. */

@@ -69,7 +69,6 @@ export class ProgramCounters {
   untaggedWrites = 0
   readonly limitsExceeded: Record<Limit, number> = { size: 0, work: 0, time: 0, memory: 0 }
 
-  /** Adds the counts of one program. */
   add({ commands, scripts, untaggedWrites, limitsExceeded }: Omit<ProgramCounters, 'add'>): void {
     this.commands += commands
     this.scripts += scripts
@@ -99,7 +98,6 @@ export interface Context {
   readonly isLogged: boolean
   /** The Pub/Sub messages that scripts have published so far in the current command or `MULTI` transaction. */
   readonly messages: ProgramMessage[]
-  /** All commands, by name. */
   readonly commands: ReadonlyMap<string, Command>
   /**
    * Runs a nested Redis command, such as one that a script calls. An error is returned as an error reply, not thrown.
@@ -107,7 +105,6 @@ export interface Context {
   run(words: Words, context: Context): Reply
 }
 
-/** What a blocking command waits for. */
 export interface Blocking {
   readonly keys: Args
   readonly type: CollectionType

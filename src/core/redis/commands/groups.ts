@@ -67,7 +67,6 @@ export function findOrAddConsumer(group: ConsumerGroup, name: ByteString, contex
   return group.addConsumer({ name, seenMs: deliveryTimeMs(context), activeMs: -1 })
 }
 
-/** Parses the options of `CREATE` and `SETID`. */
 function parseOptions(args: Args): { makesStream: boolean; readCount: number } {
   let [makesStream, readCount] = [false, -1]
   for (let at = 4; at < args.length; at++) {

@@ -25,10 +25,6 @@ function deleteAll(key: ByteString, args: Args, context: Context): number {
   return args.filter((each) => context.keys.delete(each)).length
 }
 
-/**
- * Renames a key. If the new name exists, the key is renamed only if `replaces` is true.
- * @returns whether the key has the new name now
- */
 function rename([from = '', to = '']: Args, replaces: boolean, { keys }: Context): boolean {
   if (keys.find(from) === undefined) throw new CommandError(NO_SUCH_KEY)
   if (!replaces && keys.find(to) !== undefined) return false

@@ -27,10 +27,6 @@ const ADD_OPTIONS = new Set(['nx', 'xx', 'gt', 'lt', 'ch', 'incr'])
 const scoreReply = (score: number | undefined): Reply => (score === undefined ? null : double(score))
 const pairReply = ([member, score]: Scored): Reply[] => [member, double(score)]
 
-/**
- * Parses the arguments of `ZADD` into its options and the members to add.
- * @param args the arguments after the key
- */
 function additions(args: Args): { readonly options: ReadonlySet<string>; readonly members: Scored[] } {
   const options = new Set<string>()
   let first = 0

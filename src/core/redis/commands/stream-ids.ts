@@ -24,7 +24,6 @@ export function parseStreamId(text: ByteString | undefined, sequence = 0n): Stre
   return scratch.toString('latin1')
 }
 
-/** Whether `parseStreamId` accepts a text. */
 export function isStreamId(text: ByteString | undefined): boolean {
   const found = ID.exec(untilNul(text ?? ''))
   return found !== null && BigInt(found[1]!) <= PART_MAX && BigInt(found[2] ?? 0) <= PART_MAX

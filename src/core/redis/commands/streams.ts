@@ -25,7 +25,6 @@ const TRIM_BATCH_COUNT = 100
 const TRIM_COUNT_MAX = 100 * TRIM_BATCH_COUNT
 const TRIM_SYNTAX = 'MAXLEN|MINID [=|~] threshold [LIMIT count]'
 
-/** The options of `XADD` and `XTRIM`. */
 interface Options {
   /** Counts the oldest entries that are to be trimmed according to `MAXLEN` or `MINID`. */
   dueCount?: (entries: CountedBTree) => number

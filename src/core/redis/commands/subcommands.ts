@@ -6,7 +6,6 @@ import { truncateForError, word } from './arguments.ts'
 import { fitsArity, readCommand } from './command.ts'
 import type { Args, Command } from './command.ts'
 
-/** Redis' error for a subcommand with invalid options. */
 export const subcommandSyntaxError = (name: string, subcommand: ByteString | undefined): CommandError =>
   new CommandError(
     `ERR unknown subcommand or wrong number of arguments for '${truncateForError(subcommand)}'. Try ${name} HELP.`

@@ -14,7 +14,6 @@ export interface ProgramJob {
   readonly program: Program
   readonly source: Pick<Source, 'isComplete' | 'generation' | 'keyCount'>
   readonly conditions: Omit<Conditions, 'isAwaited'>
-  /** The partition's newest revision. */
   readonly revision: number
   readonly time: ProgramTime
   /** Only in a transaction across partitions: the time of each bucket that it has locked. */
@@ -76,6 +75,5 @@ export interface ProgramWorker {
   poll(serve: JobServer): JobResult | undefined
   /** Ends the running job. Its long step is undone, and replies with `error`. */
   fail(error: LimitError): void
-  /** Discards the running job. */
   cancel(): void
 }

@@ -220,10 +220,6 @@ export class CountedBTree {
     this.#setRoot(new TreeNode(sorted.join(''), 0), undefined)
   }
 
-  /**
-   * Makes `root` the tree's root. Adds levels while the root is too large, and removes levels while it has a single
-   * child.
-   */
   #setRoot(root: TreeNode, end: Edit['end']): void {
     while (root.text.length > NODE_BYTES_MAX)
       root = new TreeNode(

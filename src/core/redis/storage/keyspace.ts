@@ -84,7 +84,6 @@ export class Keyspace {
   readonly #keys: UndoableRecordMap<Entry>
   readonly #trees = new Map<Bucket, TreeRecordStore>()
   readonly #open = new Map<ByteString, Collection>()
-  /** The collections that the present command has changed. */
   readonly #changed = new Set<Collection>()
   /** The values that are lost: their key exists, but no replica has their bytes. */
   readonly #lost = new Set<RecordContent>()
@@ -105,7 +104,6 @@ export class Keyspace {
   /** The buckets whose tree records the current step has used, and those that the current program has used. */
   readonly #stepTrees = new Map<Bucket, TreeSavepoint>()
   readonly #programTrees = new Map<Bucket, TreeSavepoint>()
-  /** The current program's routing bucket. */
   #bucket = toBucket(0)
   /** The revision that the current program gets if it changes anything. */
   #revision = 0
@@ -292,7 +290,6 @@ export class Keyspace {
     this.#replace(key, { type: 'string', revision: this.#revision, expiresAtMs, content: RecordContent.of(value) })
   }
 
-  /** `setString` that keeps the key's expiry. */
   changeString(key: ByteString, value: ByteString): void {
     this.setString(key, value, this.find(key)?.expiresAtMs)
   }
@@ -450,10 +447,6 @@ export class Keyspace {
     this.#useTrees(this.#bucket).collect(count)
   }
 
-  /**
-   * @param revision the partition's newest revision
-   * @param bucket the program's routing bucket
-   */
   beginProgram(revision: number, bucket: Bucket): void {
     this.#revision = revision + 1
     this.#bucket = bucket
@@ -547,7 +540,6 @@ export class Keyspace {
     return this.#programHasRemoved && !this.#programHasAdded
   }
 
-  /** Whether the program has removed a key or an element. */
   get hasRemoved(): boolean {
     return this.#programHasRemoved
   }
@@ -633,10 +625,6 @@ export class Keyspace {
     return this.#buildChanges(keys, trees, revision)
   }
 
-  /**
-   * Ends a program, and records which keys it has written. Returns the partition's newest revision once the program's
-   * changes are included.
-   */
   #endProgram(): number {
     let isRevised = false
     for (const { trees } of this.#programTrees.values()) isRevised ||= trees.totals.idCount > 0

@@ -75,7 +75,6 @@ export class TreeNode {
     return (this.#text = bytes.toString('latin1'))
   }
 
-  /** The size of the encoded node (`text`) in bytes. */
   get sizeBytes(): number {
     return this.#base.length
   }
@@ -94,7 +93,6 @@ export class TreeNode {
     return (this.#counts = counts)
   }
 
-  /** The number of items in this node. */
   get length(): number {
     return this.height === 0 ? this.size : this.offsets.length - 1
   }

@@ -13,7 +13,6 @@ import type { StreamId } from './stream.ts'
 const TABLES = { groups: 'a', consumers: 'b', pending: 'c', groupNames: 'x', consumerNames: 'y', owned: 'z' } as const
 const NUMBER_BYTES = 7
 
-/** How far a group has read its stream. */
 export interface GroupPosition {
   readonly lastId: StreamId
   /** How many entries were ever added up to `lastId`. -1 if that is unknown. */
@@ -103,7 +102,6 @@ export class ConsumerGroup {
     this.#record.update([['', encodeGroup(this.name, position)]])
   }
 
-  /** The number of entries in the stream after the group's position. */
   get unreadCount(): number {
     const { entries } = this.stream
     return entries.size - entries.rankOf(`${this.position.lastId}\0`)
@@ -151,7 +149,6 @@ export class ConsumerGroup {
     return to - from
   }
 
-  /** The number of pending entries of one consumer, or of all. */
   countPending(consumer?: Consumer): number {
     return this.#pendingIdsOf(consumer).size
   }
@@ -211,7 +208,6 @@ export class ConsumerGroup {
   }
 }
 
-/** The consumer groups of one stream. */
 export class GroupTable {
   readonly #collection: Collection
   readonly #groups: NamedRecordTable

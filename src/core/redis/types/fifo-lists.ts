@@ -39,7 +39,6 @@ export class FifoLists {
     return position
   }
 
-  /** Removes the first item. */
   shift(list: ByteString): ByteString | undefined {
     const item = this.first(list)
     if (item !== undefined) this.#set.deleteAt(this.#set.rankOf(0, prefixOf(list)), 1)

@@ -101,7 +101,6 @@ export class JobQueue {
     return [this.waiting, this.blocked, this.active, this.failed]
   }
 
-  /** The sorted set that has the job. */
   setOf(uid: ByteString): SortedSet | undefined {
     return this.jobs.rankOf(uid) < 0 ? undefined : this.#sets.find((set) => set.scoreOf(uid) !== undefined)
   }
@@ -166,7 +165,6 @@ export class JobQueue {
     this.#follow(state)
   }
 
-  /** Puts a job that is in no set into `failed`. */
   putFailed(uid: ByteString, state: JobState, failedMs: number): void {
     const position = state.id === undefined ? undefined : this.lists.append(failedListsOf(state), [uid])
     if (state.isUnhandled) this.lists.insert(UNHANDLED, 0, uid)

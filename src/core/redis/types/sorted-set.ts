@@ -122,7 +122,6 @@ export class SortedSet {
     return true
   }
 
-  /** Deletes `count` members from `rank` on. */
   deleteAt(rank: number, count: number): void {
     if (count === this.size) this.#table.deleteAt(0, count)
     else for (let at = rank; at < rank + count; at++) this.#table.delete(this.memberAt(at))

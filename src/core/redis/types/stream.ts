@@ -36,7 +36,6 @@ const decodeHistory = (text: ByteString): StreamHistory => ({
  * `StreamHistory`. Its other items are the consumer groups (`consumer-group.ts`).
  */
 export class Stream {
-  /** The stream's entries, keyed by their ids. */
   readonly entries: CountedBTree
   readonly #history: CountedBTree
 

@@ -13,12 +13,10 @@ export const PIPELINED_REQUESTS_MAX = 128
 /** The last request that node:http has read on a connection. Its body may still be arriving. */
 interface NewestRequest {
   readonly isComplete: boolean
-  /** Whether the request has its response. */
   readonly settled: boolean
   abandon(status: number): void
 }
 
-/** The state of a client's connection. */
 export interface Connection {
   readonly socket: Socket
   /**
@@ -115,7 +113,6 @@ export function hasEarlierPending({ pendingCount, newestRequest }: Connection): 
   return pendingCount > (newestRequest === undefined || newestRequest.isComplete ? 0 : 1)
 }
 
-/** The open connections of one server. */
 export class ConnectionRegistry {
   readonly #limits: ClientLimiter
   readonly #bySocket = new Map<Socket, Connection>()
@@ -227,7 +224,6 @@ export class ConnectionRegistry {
     return ended
   }
 
-  /** Closes all idle connections. */
   endAllIdle(): void {
     for (const connection of this.#bySocket.values()) if (connection.isIdle()) this.endIdle(connection)
   }

@@ -32,7 +32,6 @@ export class PipelineSequencer {
   readonly #pending: OrderedRequest[] = []
   #waitingCount = 0
 
-  /** Adds a request that has arrived. */
   enter(request: OrderedRequest): void {
     this.#pending.push(request)
   }

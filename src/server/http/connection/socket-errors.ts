@@ -24,7 +24,6 @@ export interface SocketError {
   readonly reason: string
 }
 
-/** The request did not arrive in time. */
 const tooSlow: SocketError = { status: 408, field: 'request', reason: 'did not arrive in time' }
 
 /** The client closed its sending side before the request was complete. */
@@ -164,9 +163,6 @@ function restartTimeout(connection: Connection, shared: HttpShared): void {
   })
 }
 
-/**
- * Calls `step` once all requests that precede the malformed or timed-out one on this connection have their responses.
- */
 function afterEarlierResponses(connection: Connection, step: () => void): void {
   if (!hasEarlierPending(connection)) return step()
   connection.afterResponse = () => {

@@ -21,7 +21,6 @@ type Unchecked = Record<string, unknown>
 const JSON_BYTES_MAX = 16 * 1024
 const INTEGER = /^[0-9]{1,16}$/
 
-/** Reads the fields of one route. */
 export class FieldReader<Given extends Fields> {
   readonly #fields: Given
   readonly #inPath: string | undefined
@@ -54,7 +53,6 @@ export class FieldReader<Given extends Fields> {
     return given instanceof RequestError ? given : this.#validate(given)
   }
 
-  /** Reads a JSON body. */
   fromJson(exchange: Exchange, use: (input: Input<Given>) => void, bytesMax = JSON_BYTES_MAX): void {
     const parse = (body: Buffer): JsonFields | RequestError => parseJsonObject(body, this.#inForm.names)
     withJsonBody(exchange, bytesMax, parse, (given) => this.#check(exchange, given, use))

@@ -17,16 +17,13 @@ import { type Fields, type Schema, errorSchema, object } from './schemas.ts'
 export interface ResponseShape {
   readonly description: string
   readonly headers?: Fields
-  /** The schema of the response body for each media type. */
   readonly content?: Fields
   /** For a streamed response: the schema of each line or event, for each media type. */
   readonly items?: Fields
 }
 
-/** A method and a path. */
 export type Endpoint = `${'GET' | 'POST' | 'PUT' | 'DELETE'} /${string}`
 
-/** A route's metadata and schemas. */
 interface Declaration<Given extends Fields> {
   /** The name of the operation in generated clients. */
   readonly id: string
@@ -197,9 +194,6 @@ export function respondToChange(exchange: Exchange, done: object): (failure: KvE
   })
 }
 
-/**
- * Indexes the routes by path and then by method. A `GET` route is also listed under `HEAD`, unless `hasHead` is false.
- */
 export function byPathAndMethod(routes: readonly Route[]): ReadonlyMap<string, ReadonlyMap<string, Route>> {
   const byPath = new Map<string, Map<string, Route>>()
   for (const each of routes) {

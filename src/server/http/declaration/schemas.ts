@@ -13,7 +13,6 @@ export { nullable, optional } from 'valibot'
 export { described, named }
 
 export type Schema = v.GenericSchema
-/** Schemas by the name of their field. */
 export type Fields = Readonly<Record<string, Schema>>
 
 /** Sets the error messages of a schema to "must be `expected`, found …" and "is absent; it must be `expected`". */
@@ -34,9 +33,6 @@ export const bytes = describable(expecting(v.custom<Buffer>(Buffer.isBuffer), 'a
 /** A body that is not text. Without a schema, generated clients give the whole response the type "unknown". */
 export const binary = describable(v.pipe(v.string(), v.metadata({ contentMediaType: 'application/octet-stream' })))
 
-/**
- * The schema of a required string. If it is absent, the error names what was `expected`, such as "the name of a node".
- */
 export const requiredString = (expected: string, description: string, example: string): v.GenericSchema<string> =>
   described(expecting(v.string(), expected), description, example)
 

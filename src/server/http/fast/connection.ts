@@ -25,7 +25,6 @@ const NOTHING = Buffer.alloc(0)
 const CR = 0x0d
 const LF = 0x0a
 
-/** What all `FastPathConnection`s of a server share. `FastPathServer` implements this interface. */
 export interface FastPathContext {
   readonly shared: HttpShared
   readonly headReader: HeadReader

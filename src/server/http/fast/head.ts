@@ -109,10 +109,6 @@ type ConnectionOption = 'keep' | 'close' | 'nothing'
 /** The `Connection` header options that this parser ignores, because they only name other headers. */
 const NAMES = new Set(['te', 'upgrade', 'http2-settings'])
 
-/**
- * Parses the value of a `Connection` header, in lower case. Returns undefined if it has unknown or contradictory
- * options.
- */
 function parseConnectionOption(connection: string): ConnectionOption | undefined {
   if (connection === 'keep-alive') return 'keep'
   if (connection === 'close') return 'close'
@@ -139,7 +135,6 @@ export const PROXY_HEADERS = (Object.keys(meanings) as HeaderName[]).filter((nam
 interface KnownHeader {
   readonly name: Buffer
   readonly meaning: (typeof meanings)[HeaderName]
-  /** The header's index in the arrays of `HeadReader`. */
   readonly index: number
 }
 
@@ -175,7 +170,6 @@ export class HeadReader {
   route = ROUTES[0]!
   /** Whether the request has a conditional, `Idempotency-Key` or `X-Timing` header (`TERM_HEADERS`). */
   hasTerms = false
-  /** Whether the request has one of `PROXY_HEADERS`. */
   isForwarded = false
   /** The offsets of the still-escaped key in the request's path. The range is empty if there is no key. */
   keyStart = 0
@@ -205,10 +199,6 @@ export class HeadReader {
     this.#sizeBytesMax = sizeBytesMax
   }
 
-  /**
-   * The value of a header in the most recently parsed request head, or undefined if that request does not have the
-   * header.
-   */
   header(name: HeaderName): string | undefined {
     const index = indexes[name]
     const end = this.#ends[index]!

@@ -98,7 +98,6 @@ export class CorsGuard implements Middleware {
     return this.#origins.has('*') || (origin !== undefined && this.#origins.has(origin))
   }
 
-  /** Whether a `Host` header names this node. */
   #isOwnHost(host: string): boolean {
     const name = host
       .replace(/:\d*$/, '')

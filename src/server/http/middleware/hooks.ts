@@ -28,10 +28,6 @@ export interface ArrivingRequest extends RequestInfo {
   api: NodeApi
   /** The usage record of the client whose limits the request counts against. It is set by `countAgainstLimits`. */
   readonly client: ClientUsage
-  /**
-   * Charges the connection to the admitted client's connection limit and, if `hasRate`, the request to its rate limit.
-   * Returns an error if a limit is exceeded.
-   */
   countAgainstLimits(hasRate: boolean): KvErrorDetail | undefined
   /**
    * The value of a header, as node:http gives it, or undefined if the request does not have the header. To read a
@@ -58,7 +54,6 @@ export interface CompletedRequest extends RequestInfo {
   readonly outcome: string
   /** How many bytes of the request's body have been read. */
   readonly bodyBytes: number
-  /** Bytes of the response's body. */
   readonly responseBytes: number
   /** Milliseconds from the request to its response. */
   readonly durationMs: number
@@ -80,7 +75,6 @@ export interface Middleware {
   onResponse?(request: CompletedRequest): void
 }
 
-/** Calls the middleware for every request of a server. */
 export class MiddlewareChain {
   readonly #onRequest: ReadonlyArray<Required<Pick<Middleware, 'onRequest'>>>
   readonly #onResponse: ReadonlyArray<Required<Pick<Middleware, 'onResponse'>>>

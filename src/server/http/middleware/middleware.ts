@@ -4,7 +4,6 @@ import { AccessLog } from './access-log.ts'
 import type { Middleware } from './hooks.ts'
 import { CorsGuard } from './cors-guard.ts'
 
-/** The settings of a node that its middleware depends on. */
 export interface MiddlewareSettings {
   /** The origins (as in the HTTP header `Origin`) of the web pages that may use this node. */
   readonly origins: readonly string[]

@@ -34,7 +34,6 @@ export class RequestCounter implements Middleware {
     counts[status < 500 ? '4xx' : '5xx']++
   }
 
-  /** The counts of all paths. */
   all(): ReadonlyMap<string, Readonly<RouteCounts>> {
     return new Map([...this.#byPath, ['other', this.#others]])
   }

@@ -81,7 +81,6 @@ export const subscribeRoutes: Route[] = [
 
 const queryReader = new FieldReader(fields)
 
-/** Parses the parameters of a multiplexed subscription. */
 export function parseSubscribeQuery(query: string): Topic[] | RequestError {
   const input = queryReader.parse(Buffer.from(query))
   return input instanceof RequestError ? input : parseTopics(input)

@@ -44,11 +44,9 @@ const OVERLOADED_WAIT_MS = 1000
  */
 const overloadedShareOf = (sizeBytes: number): number => Math.min(1, Math.max(1 / 8, sizeBytes / VALUE_BYTES_MAX))
 
-/** The part of a request that the queue controls. */
 export interface PausableBody {
   pause(): unknown
   resume(): unknown
-  /** How many bytes of the body have been read. */
   readBytes(): number
 }
 
@@ -87,10 +85,6 @@ export class BodyQueue {
   readonly #sizeBytesMax: number
   readonly #hasMasters: () => boolean
   readonly #after: After
-  /**
-   * A semaphore that limits which request bodies are being read. Each admitted body counts with its announced size, in
-   * bytes.
-   */
   readonly #permits = new Semaphore(
     (held, sizeBytes) => held === 0 || held + sizeBytes <= this.#windowBytes / (this.#isOverloaded ? 2 : 1)
   )

@@ -14,7 +14,6 @@ const ESCAPED_BYTES_MAX: Readonly<Record<BodyFormat, number>> = { form: 3, json:
 /** The same for a value as a whole. In JSON, only control characters take more, and base64 can carry those. */
 const VALUE_GROWTH_MAX: Readonly<Record<BodyFormat, number>> = { form: 3, json: 3, multipart: 1 }
 
-/** The limit for a body that sets one key. */
 export function setBodyBytesMax(format: BodyFormat): number {
   return keyBodyBytesMax(format) + VALUE_BYTES_MAX * VALUE_GROWTH_MAX[format]
 }

@@ -83,7 +83,6 @@ export function mustBe(expected: string, given: unknown): string {
 export const badValue = (field: string, expected: string, given: unknown): RequestError =>
   badRequest(field, mustBe(expected, given))
 
-/** Parses an integer from `least` to `most`, given as a number or as digits. */
 export function checkInteger(field: string, given: unknown, least: number, most: number): number | RequestError {
   const number = typeof given === 'number' ? given : /^[0-9]{1,16}$/.test(textOf(given)) ? Number(textOf(given)) : NaN
   return Number.isInteger(number) && number >= least && number <= most
@@ -95,7 +94,6 @@ export function checkInteger(field: string, given: unknown, least: number, most:
 export const checkDatabase = (given: unknown): number | RequestError =>
   given === undefined ? 0 : checkInteger('db', given, 0, DATABASE_MAX)
 
-/** Like `secondsToMs`, with an error that names the field. */
 export const checkSeconds = (field: string, given: unknown, msMax: number): number | RequestError =>
   secondsToMs(given, msMax) ?? badValue(field, expectedSeconds(msMax), given)
 

@@ -100,7 +100,6 @@ function findField(form: Buffer, start: number, end: number, fields: FormFields)
   return fieldIndex(decoded.toString('utf8'), fields)
 }
 
-/** Returns the index of `name` in `names`, or an error if the field is unknown. */
 export function fieldIndex(name: string, { names }: FormFields): number | RequestError {
   const index = names.indexOf(name)
   return index >= 0 ? index : badRequest(name, `is not a field of this request; known here: ${names.join(', ')}`)

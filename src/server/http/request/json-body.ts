@@ -19,14 +19,12 @@ const CLOSING_BRACE = 0x7d
  */
 const OUTSIDE_STRINGS_BYTES_MAX = 1024
 
-/** A parsed request to `/set`. */
 export interface SetRequest {
   readonly key: Buffer
   readonly value: Buffer
   readonly expiry: Expiry | 'keep' | undefined
 }
 
-/** The fields of a JSON object. */
 export type JsonFields = Readonly<Record<string, unknown>>
 
 /**

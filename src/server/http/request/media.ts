@@ -1,7 +1,6 @@
 import { isAscii } from 'node:buffer'
 import { RequestError } from './request-error.ts'
 
-/** The format of a request's body. */
 export type BodyFormat = 'form' | 'json' | 'multipart'
 
 export const FORM = 'application/x-www-form-urlencoded'

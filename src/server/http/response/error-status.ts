@@ -67,17 +67,12 @@ const keyMissingText = text({ code: 'key_missing' })
 /** Caches the JSON of the last error, because a flood of requests is rejected with the same error again and again. */
 let last: { readonly detail: KvErrorDetail; readonly text: string } | undefined
 
-/**
- * The JSON body of an error: code, message, and outcome (whether the request changed nothing, or its effect is
- * unknown).
- */
 export function errorText(detail: KvErrorDetail): string {
   if (detail.code === 'key_missing') return keyMissingText
   if (detail !== last?.detail) last = { detail, text: text(detail) }
   return last.text
 }
 
-/** The object under `error` in the body of an error. */
 export function errorObject(detail: KvErrorDetail): { code: KvErrorCode; message: string; outcome: string } {
   return { code: detail.code, message: describeKvError(detail), outcome: outcomeByCode[detail.code] }
 }

@@ -94,7 +94,6 @@ export class JsonWriter {
     return this.#size
   }
 
-  /** Removes the last `sizeBytes` bytes. */
   back(sizeBytes: number): this {
     this.#size -= sizeBytes
     return this

@@ -10,9 +10,7 @@ import type { HttpShared } from '../shared.ts'
  */
 export const LARGE_RESPONSE_BYTES_MIN = 16 * 1024
 
-/** A large response that is being sent. */
 export interface LargeResponse {
-  /** To be called when writing the response to the socket begins. */
   readonly onWriteStart: () => void
   /** To be called when the kernel has the whole response. */
   readonly onFlushed: () => void

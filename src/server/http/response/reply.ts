@@ -22,7 +22,6 @@ export function headerLines(headers: readonly Header[]): string {
  */
 export const flatten = (latin1: string): string => Buffer.from(latin1, 'latin1').toString('latin1')
 
-/** Headers that many responses share. */
 export class CommonHeaders {
   readonly pairs: readonly Header[]
   readonly lines: string
@@ -49,11 +48,9 @@ export const lineHeaders = uncachedHeaders(NDJSON, { 'X-Accel-Buffering': 'no' }
 export interface FailOptions {
   /** Replaces the usual body of the error. */
   readonly text?: string
-  /** Additional headers. */
   readonly more?: readonly Header[]
 }
 
-/** The headers of an error whose body is `text`. */
 export function errorHeaders(detail: KvErrorDetail, text: string, more: readonly Header[] = []): Header[] {
   const headers: Header[] = [
     'Content-Type',
@@ -81,10 +78,6 @@ export const withoutCluster: KvErrorDetail = { code: 'not_ready', reason: 'it be
 /** The error for when too many requests on keys are pending. */
 export const requestsOverloaded = overloaded('too many requests are waiting')
 
-/**
- * The error for when too many requests for reports on the cluster, such as the list of members or partitions, are
- * pending.
- */
 export const reportsOverloaded = overloaded('too many report requests are in flight')
 
 /** The error for when the server already holds too many bytes of request bodies. */

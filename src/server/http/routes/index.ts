@@ -56,5 +56,4 @@ export const routes: readonly Route[] = [
   ...readinessRoutes
 ]
 
-/** The paths of all routes. */
 export const paths: readonly string[] = [...byPathAndMethod(routes).keys()]

@@ -17,7 +17,6 @@ export interface GetRequest {
   readonly consistency: Consistency
 }
 
-/** Parses the query of `/get`. */
 export function parseGet(query: Buffer, timeoutMsDefault: number): GetRequest | RequestError {
   const fields = parseForm(query, getQueryFields)
   if (fields instanceof RequestError) return fields
@@ -29,7 +28,6 @@ export function parseGet(query: Buffer, timeoutMsDefault: number): GetRequest | 
   return consistency instanceof RequestError ? consistency : { key, timeoutMs, consistency }
 }
 
-/** The parsed query parameters of a `/set` request. */
 export interface SetQuery {
   readonly timeoutMs?: number
   readonly expiry?: SetRequest['expiry']
@@ -48,7 +46,6 @@ export function parseSetQuery(query: Buffer, timeoutMsDefault: number): SetQuery
   return expiry instanceof RequestError ? expiry : { timeoutMs, expiry }
 }
 
-/** Parses the body of `/set`. */
 export function parseSet(body: Buffer, format: Exclude<BodyFormat, 'multipart'>): SetRequest | RequestError {
   return format === 'form' ? checkSet(parseForm(body, setFields)) : parseJsonSet(body)
 }

@@ -8,7 +8,6 @@ import type { BaseExchange } from '../base-exchange.ts'
 
 const [QUOTE, BACKSLASH, ASCII_MAX] = [0x22, 0x5c, 0x7f]
 
-/** Sends the node's response to a set. */
 export function respondToSet(exchange: BaseExchange, key: Buffer, response: KvResponse): void {
   if (response.kind === 'failed') return exchange.fail(response.detail)
   assert(response.kind === 'set', `the node responded to a set with "${response.kind}"`)
@@ -49,7 +48,6 @@ export interface ReadForm {
 const asText = uncachedHeaders('text/plain; charset=utf-8', { 'X-Content-Type-Options': 'nosniff' })
 const asBytes = uncachedHeaders('application/octet-stream', { 'X-Content-Type-Options': 'nosniff' })
 
-/** Sends the node's response to a get. */
 export function respondToGet(exchange: BaseExchange, form: ReadForm, response: KvResponse): void {
   if (response.kind === 'failed') return exchange.fail(response.detail)
   if (response.kind === 'missing')
@@ -62,7 +60,6 @@ export function respondToGet(exchange: BaseExchange, form: ReadForm, response: K
 
 type ValueResponse = Extract<KvResponse, { kind: 'value' }>
 
-/** The headers that describe a value. */
 export function valueHeaders(form: ReadForm, { revision, ageMsMax, expiresAtMs }: ValueResponse): Header[] {
   const headers: Header[] = ['ETag', `"${revision}"`]
   if (form.local) headers.push('X-Max-Age-Ms', ageMsMax)

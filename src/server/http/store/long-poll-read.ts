@@ -3,7 +3,6 @@ import type { BaseExchange } from '../base-exchange.ts'
 import { type Revisions, matches } from './conditions.ts'
 import { type ReadOptions, readKey } from './one-key.ts'
 
-/** The longest `?wait=`, in ms. */
 export const WAIT_MS_MAX = 600_000
 /**
  * The longest that a read keeps waiting once its client has half-closed the connection, in ms. Such a client might

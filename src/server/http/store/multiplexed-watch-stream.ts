@@ -23,7 +23,6 @@ const CONTROL_BYTES_MAX = 32 * 1024
 /** The parameters that make a watch of the stream a subscription. */
 const TOPIC_FIELD = /(?:^|&)(?:channel|pattern)=/
 
-/** A watch or a subscription. */
 interface OpenWatch {
   readonly id: number
   handle: WatchHandle | undefined

@@ -28,7 +28,6 @@ function writeKey(json: JsonWriter, { key, revision, value, type, expiresAtMs }:
   json.literal(end)
 }
 
-/** Serializes the keys as NDJSON, one line for each. */
 export function keyLines(keys: readonly ScannedKey[]): Buffer {
   const json = new JsonWriter(sizeGuess(keys))
   for (const found of keys) writeKey(json, found, END_OF_LINE)

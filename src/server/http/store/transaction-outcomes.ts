@@ -103,10 +103,6 @@ export function writeCommitted(
   return json.ascii(']')
 }
 
-/**
- * Writes the result of one operation of a transaction as JSON.
- * @param revision the transaction's revision
- */
 export function writeResult(json: JsonWriter, index: number, result: OperationResult, revision: Revision): JsonWriter {
   switch (result.kind) {
     case 'value':

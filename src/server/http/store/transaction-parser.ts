@@ -82,7 +82,6 @@ export const BATCH_BODY_BYTES_MAX = 3 * TRANSACTION_SIZE_BYTES_MAX + 2 * BATCH_F
 
 const listedFields = ['slot', 'sequence', 'deadline', 'db', 'checks', 'operations', 'commands']
 const checkFields = ['key', 'keyEncoding', 'absent', 'present', 'revision', 'expiresAt', 'value', 'encoding']
-/** The operations by name, with the names of their JSON fields. */
 const formByOp: ReadonlyMap<unknown, { op: OperationName; names: readonly string[] }> = new Map(
   OPERATION_NAMES.map((op) => {
     const { value, by, expiry } = definitionOf(op).fields
@@ -154,7 +153,6 @@ export function parseTransactionList({ session, transactions }: JsonFields): Tra
   return excess ?? { session: session === undefined ? undefined : Buffer.from(session, 'latin1'), transactions }
 }
 
-/** Parses one transaction of a `TransactionList`. */
 export function parseListed(given: unknown, session: Buffer | undefined): TransactionRequest | RequestError {
   const fields = checkObject('transaction', given, listedFields)
   if (fields instanceof RequestError) return fields

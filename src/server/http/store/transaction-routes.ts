@@ -136,7 +136,6 @@ function withRequest<Parsed>(
   withJsonBody(exchange, BATCH_BODY_BYTES_MAX, parseJson, (parsed) => use(parsed, { timeoutMs, consistency }))
 }
 
-/** Serves `/v1/transactions`. */
 export function serveTransactions(exchange: BaseExchange, query: Buffer): void {
   if (exchange.header('idempotency-key') !== undefined)
     return exchange.fail(badRequest('Idempotency-Key', 'is for one transaction; give each a slot instead').detail)

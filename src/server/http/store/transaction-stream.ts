@@ -45,7 +45,6 @@ export class TransactionStream implements StreamOwner {
   readonly #request: TransactionList
   readonly #options: QueryOptions
   readonly #deadlineMs: number
-  /** The index of the next transaction to parse. */
   #nextIndex = 0
   /**
    * Transactions that return values, and wait to begin because the concurrency limit for those (`#window`) is reached.

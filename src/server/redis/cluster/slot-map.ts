@@ -33,7 +33,6 @@ export interface SlotMap {
   readonly epoch: number
   /** Every node is in exactly one. Together they have all buckets, unless this node is still starting. */
   readonly shards: readonly Shard[]
-  /** The buckets that this node announces as its own. */
   readonly ownBuckets: readonly BucketRange[]
   /** For each bucket, its master if that is another listed node. */
   readonly redirections: ReadonlyArray<ClusterNode | undefined>
@@ -85,7 +84,6 @@ function buildSlotMap(
   return { epoch: map?.epoch ?? 0, shards: listed, ownBuckets, redirections }
 }
 
-/** The slot map of this node, for all its connections. */
 export class SlotMapCache {
   readonly history = new SlotHistory()
   readonly #node: RedisNode

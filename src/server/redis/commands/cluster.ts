@@ -115,7 +115,6 @@ const readMode = (name: string, summary: string, readsAnywhere: boolean): Comman
     return OK
   })
 
-/** The commands that only the cluster port has. */
 export const CLUSTER_PORT_COMMANDS: readonly Command[] = [
   readMode('READONLY', 'Serves all reads at this node', true),
   readMode('READWRITE', 'Redirects reads to their masters again', false),

@@ -133,7 +133,6 @@ export const local = (
   reply: (args: Args, context: Context) => Reply
 ): Command & { readonly kind: 'local' } => ({ ...described(usage, arity, summary), kind: 'local', need, reply })
 
-/** A local command that changes the state of its connection. */
 export const connectionCommand: typeof local = (...args) => ({ ...local(...args), changesConnection: true })
 
 export const control = (

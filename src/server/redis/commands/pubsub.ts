@@ -31,10 +31,6 @@ const PLURALS: Readonly<Record<TopicKind, string>> = {
   shard: 'shard channels'
 }
 
-/**
- * Builds a permission check for a pub/sub command: the client needs `right` for each channel or pattern in the
- * command's first `count` arguments.
- */
 const topics =
   (right: Permission, kind: TopicKind, count = Infinity): Exclude<PermissionCheck, 'nothing'> =>
   (principal, names) => {

@@ -38,9 +38,6 @@ export function scriptAction(row: Row, [first, ...args]: Args, { server, session
   }
 }
 
-/**
- * Whether this is an `EVALSHA` or `EVALSHA_RO` of a script that this node lacks, from a client that may run scripts.
- */
 export const callsUnknownScript = ({ name }: Command, args: Args, { server, session }: Context): boolean =>
   (name === 'evalsha' || name === 'evalsha_ro') &&
   !server.scripts.has(word(args[0])) &&

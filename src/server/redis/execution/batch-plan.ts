@@ -16,7 +16,6 @@ export const COMBINED_COUNT_MAX = 1024
 const [COORDINATOR, OPTIMISTIC] = [-1, -2]
 
 export interface BatchPlan {
-  /** How many jobs are in the batch. */
   readonly count: number
   /** Whether it runs across partitions, even if no single job needs that. */
   readonly isCombined: boolean

@@ -149,7 +149,6 @@ export function runBatch(
   )
 }
 
-/** The distinct scripts of these jobs. */
 function collectScripts(jobs: readonly Job[]): ReadonlyArray<NonNullable<Action['script']>> {
   let scripts: Map<string, NonNullable<Action['script']>> | undefined
   for (const { actions } of jobs)

@@ -110,7 +110,6 @@ export function failIfOverdue(job: Job, failure: ErrorReply): boolean {
  */
 export class CommandLane {
   readonly database: number
-  /** The id under which the `LaneHost` tracks this lane. */
   readonly id: number
   readonly #host: LaneHost
   #jobs: CompositeJob[]
@@ -182,7 +181,6 @@ export class CommandLane {
     else this.resume(doneCount)
   }
 
-  /** Whether the lane's database is spread over several partitions. */
   get #isSpread(): boolean {
     return this.database === 0 && !this.#host.node.isSinglePartition()
   }

@@ -34,7 +34,6 @@ export interface ReplyOrder {
  * is room. Part of the limit is reserved for replies that can be sent at once; otherwise the budget could deadlock.
  */
 export class ReplyBudget {
-  /** The reply budget that all connections share. */
   readonly #shared: ResourceBudget
   readonly #permit: ConnectionPermit
   readonly #waitMsMax: number
@@ -68,7 +67,6 @@ export class ReplyBudget {
     return this.#heldBytes
   }
 
-  /** Whether a read waits for the budget. */
   get hasWaiting(): boolean {
     return this.#waiting.length > 0
   }

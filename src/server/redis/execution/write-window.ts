@@ -27,7 +27,6 @@ const BYTES_PER_COST = 16 * 1024
 export const TARGET_MS_MAX = 500
 const TIMEOUT_SHARE = 1 / 10
 
-/** A write that is in flight. */
 export interface Write {
   readonly cost: number
   /** The total cost (roughly, the number of keys) of the writes in flight when this one began, including its own. */
@@ -40,7 +39,6 @@ export interface Write {
  * monotonic clock.
  */
 export class WriteBudget {
-  /** How many connections have writes in flight. */
   writerCount = 0
   readonly #targetMs: number
   #costMax = COST_MIN

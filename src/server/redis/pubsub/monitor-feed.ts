@@ -30,7 +30,6 @@ interface Sender {
 
 /** Sends the commands of this node's clients to the connections that have sent `MONITOR`. */
 export class MonitorFeed {
-  /** The monitors' outboxes, each with its connection. */
   readonly outboxes = new Map<SubscriberOutbox, { readonly principal: Principal }>()
 
   get isActive(): boolean {

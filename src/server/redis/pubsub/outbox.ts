@@ -29,7 +29,6 @@ export class OutboxManager {
   heldBytes = 0
   /** How many subscribers were disconnected for being too slow, since the start. */
   disconnectCount = 0
-  /** The outboxes that have unsent chunks. */
   readonly behind = new Set<SubscriberOutbox>()
   readonly statistics: RedisStatistics
   readonly #gate: Authenticator
@@ -90,9 +89,6 @@ export class OutboxManager {
     this.heldBytes += sign * (ownBytes + (before === 0 || after === 0 ? chunk.length : 0))
   }
 
-  /**
-   * Disconnects the subscribers with the most unsent bytes, until the total for all subscribers is within `bytesMax`.
-   */
   enforceLimit(): void {
     if (this.heldBytes <= this.bytesMax) return
     for (const outbox of [...this.behind].sort((a, b) => b.unsentBytes - a.unsentBytes)) {

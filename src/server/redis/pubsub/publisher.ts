@@ -15,7 +15,6 @@ const RETRY_MS = 20
 /** What a waiting message takes in memory besides its bytes. */
 const MESSAGE_OVERHEAD_BYTES = 300
 
-/** A message of a script or transaction that is committed. */
 export interface CommittedMessage {
   readonly publication: Publication
   settle(result: PublishResponse): void
@@ -57,7 +56,6 @@ export class Publisher {
    * they must wait for have their replies.
    */
   #readyOrder = -1
-  /** The `PUBLISH` commands in flight. */
   #begunCount = 0
   /** Whether publishing is paused, because a message of a committed script or transaction is still in flight. */
   #isThrottled = false

@@ -26,7 +26,6 @@ const ARGUMENT_OVERHEAD_BYTES = 100
  * `SocketReader` slab) or four times the command's size.
  */
 const SMALL_CHUNK_BYTES_MAX = 16 * 1024
-/** The maximum length of a Redis command's name. */
 const NAME_BYTES_MAX = 28
 
 /**

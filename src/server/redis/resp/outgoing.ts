@@ -59,10 +59,6 @@ export function replyBytes(reply: Reply): number {
 export const programReply = (text: string): Reply =>
   text.startsWith('-') ? errorReply(text.slice(1, -2)) : new EncodedReply(text)
 
-/**
- * The replies to the individual commands within the store's reply to a transaction, or undefined if that reply is not
- * an array.
- */
 export function elementsOf(reply: Reply): readonly Reply[] | undefined {
   if (isList(reply)) return reply
   const text = reply instanceof EncodedReply ? reply.bytes : ''

@@ -20,7 +20,6 @@ const SURVEY_WAIT_MS = 200
 export interface ClusterReadiness {
   /** This node's own member record. Undefined while the node is starting. */
   readonly self: MemberReport | undefined
-  /** Whether this node is ready and not leaving. */
   readonly isServing: boolean
   /** The other members that are ready and not leaving, by name. */
   readonly ready: readonly MemberReport[]

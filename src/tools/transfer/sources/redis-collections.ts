@@ -29,7 +29,6 @@ const CHANGED = 'it has changed while it was read; stop its writers, and retry t
 const UNWATCHED =
   'WATCH was rejected, so a large collection that changes meanwhile but keeps its length may arrive mixed; stop the writers, or give the user "+@transaction"'
 
-/** The commands that read one collection type. */
 interface CollectionReader {
   readonly length: string
   readAll(key: string): Command

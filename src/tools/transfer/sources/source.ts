@@ -1,7 +1,6 @@
 import type { ClientCertificate } from '../../../client/http/index.ts'
 import type { ImportBatch, Selection } from '../import-batch.ts'
 
-/** A server's address and credentials. */
 export interface Server {
   /** The server's host name, or its IP address without brackets. */
   readonly host: string
@@ -18,7 +17,6 @@ export interface Server {
 
 export interface SourceOptions extends Selection {
   readonly stdin: AsyncIterable<Buffer>
-  /** The idle timeout of a connection to the server. */
   readonly timeoutMs: number
   /** The PEM certificates of the CAs that verify a TLS server. They replace the system's CAs. */
   readonly ca?: string | undefined
