@@ -148,13 +148,9 @@ export class TableVerifier {
   }
 
   async #correct(path: string, file: Buffer, offset: number): Promise<void> {
-    const handle = await open(path, 'r+')
-    try {
+    await using handle = await open(path, 'r+')
       await handle.write(file, offset, 1, offset)
       await handle.datasync()
-    } finally {
-      await handle.close()
-    }
     this.#log.warn('a table of the database had a wrong bit, which is corrected', { file: path, offset })
   }
 

@@ -28,17 +28,13 @@ export class RateLimitedLogger implements Logger {
     this.#log = log
   }
 
-  readonly debug: Logger['debug'] = (message, fields) => {
-    this.write('debug', message, fields)
-  }
-  readonly info: Logger['info'] = (message, fields) => {
-    this.write('info', message, fields)
-  }
-  readonly warn: Logger['warn'] = (message, fields) => {
-    this.write('warn', message, fields)
-  }
-  readonly error: Logger['error'] = (message, fields) => {
-    this.write('error', message, fields)
+  readonly debug = this.#writerOf('debug')
+  readonly info = this.#writerOf('info')
+  readonly warn = this.#writerOf('warn')
+  readonly error = this.#writerOf('error')
+
+  #writerOf(level: Level): Logger[Level] {
+    return (message, fields) => this.write(level, message, fields)
   }
 
   /**

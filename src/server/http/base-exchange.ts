@@ -37,6 +37,12 @@ const CLIENT_GONE = 499
 /** No Redis command begins for a client that has left once its request is this many ms old. */
 const LEFT_AGE_MS_MAX = 1000
 
+/**
+ * The longest that a long poll keeps waiting once its client has half-closed the connection, in ms. Such a client might
+ * still read, or might be gone.
+ */
+export const HALF_CLOSED_MS_MAX = 1000
+
 /** An HTTP response, ready to be written to a connection. */
 export interface HttpResponse {
   readonly status: number

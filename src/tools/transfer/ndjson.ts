@@ -5,6 +5,7 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { toTerminalSafeJson, validateUnixTimeMs } from '../../base/index.ts'
+import { orElse } from '../../base/or-else.ts'
 import type { Bytes, StoredEntry } from '../../client/database/index.ts'
 import {
   decodeElements,
@@ -190,12 +191,8 @@ export const NOT_JSON = 'it is not JSON'
 
 /** @returns a line's entry, or an error message, which never quotes a value */
 export function parseEntry(line: string): Entry | CollectionLine | string {
-  let json: unknown
-  try {
-    json = JSON.parse(line)
-  } catch {
-    return NOT_JSON
-  }
+  const json = orElse(undefined, (): unknown => JSON.parse(line))
+  if (json === undefined) return NOT_JSON
   if (!isObject(json) || Array.isArray(json)) return 'it is not an object with "key" and "value"'
   const isCollection = json['type'] !== undefined
   if (isCollection && !('elements' in json))

@@ -95,15 +95,7 @@ export function endWithError(socket: Socket, { status, field, reason }: SocketEr
       return
     }
     const { lingerMs, responseTimeoutMs } = shared.options
-    const timer = setTimeout(
-      () => {
-        socket.destroy()
-      },
-      socket.writableLength > 0 ? responseTimeoutMs : lingerMs
-    )
-    socket.once('close', () => {
-      clearTimeout(timer)
-    })
+    setSocketTimeout(socket, socket.writableLength > 0 ? responseTimeoutMs : lingerMs, () => socket.destroy())
     const body = errorText({ code: 'bad_request', field, reason })
     const sizeBytes = Buffer.byteLength(body)
     // If the error is in the body, the request already has an `Exchange`, which reports it to the middleware. Otherwise
@@ -153,14 +145,17 @@ function restartTimeout(connection: Connection, shared: HttpShared): void {
   const { socket, requestCount, newestRequest } = connection
   const hasHead = newestRequest !== undefined && !newestRequest.isComplete
   afterEarlierResponses(connection, () => {
-    const timer = setTimeout(() => {
+    setSocketTimeout(socket, shared.options.requestTimeoutMs, () => {
       const hasArrived = hasHead ? newestRequest.isComplete : connection.requestCount > requestCount
       if (!hasArrived) endWithError(socket, tooSlow, shared)
-    }, shared.options.requestTimeoutMs)
-    socket.once('close', () => {
-      clearTimeout(timer)
     })
   })
+}
+
+/** Calls `step` after `ms`, unless the socket closes first. */
+function setSocketTimeout(socket: Socket, ms: number, step: () => void): void {
+  const timer = setTimeout(step, ms)
+  socket.once('close', () => clearTimeout(timer))
 }
 
 function afterEarlierResponses(connection: Connection, step: () => void): void {

@@ -72,9 +72,9 @@ export class AccessControl implements Middleware {
 
   #apiOf(principal: Principal, client: ClientUsage): NodeApi {
     if (principal !== this.#last?.principal || client !== this.#last.client) {
-      const apis = this.#apis.get(client) ?? new WeakMap<Principal, NodeApi>()
-      const api = apis.get(principal) ?? guardedApi(this.#api, principal, client, this.#gate.limits.slice)
-      this.#apis.set(client, apis.set(principal, api))
+      const api = this.#apis
+        .getOrInsertComputed(client, () => new WeakMap())
+        .getOrInsertComputed(principal, () => guardedApi(this.#api, principal, client, this.#gate.limits.slice))
       this.#last = { principal, client, api }
     }
     return this.#last.api

@@ -2,16 +2,12 @@ import * as v from 'valibot'
 import { memoize } from '../../../base/index.ts'
 import type { MapResponse } from '../../../ports/index.ts'
 import { clusterMapSchema } from '../../../ports/reports/index.ts'
+import { HALF_CLOSED_MS_MAX } from '../base-exchange.ts'
 import { route, s, timeout } from '../declaration/index.ts'
 import type { Exchange } from '../exchange.ts'
 import { readJsonHeaders, withoutCluster } from '../response/reply.ts'
 import { jsonBytes } from '../response/to-json.ts'
 
-/**
- * The longest that a request with `?after=` keeps waiting for changes once the client has half-closed the connection,
- * in ms. Such a client might still be reading, or might be gone.
- */
-const HALF_CLOSED_MS_MAX = 1000
 
 const mapChangesSchema = s.namedObject(
   'MapChanges',

@@ -1,14 +1,10 @@
 import type { ResponseCallback, KvResponse, WatchEvent, WatchHandle } from '../../../ports/index.ts'
 import type { BaseExchange } from '../base-exchange.ts'
+import { HALF_CLOSED_MS_MAX } from '../base-exchange.ts'
 import { type Revisions, matches } from './conditions.ts'
 import { type ReadOptions, readKey } from './one-key.ts'
 
 export const WAIT_MS_MAX = 600_000
-/**
- * The longest that a read keeps waiting once its client has half-closed the connection, in ms. Such a client might
- * still read, or might be gone.
- */
-const HALF_CLOSED_MS_MAX = 1000
 /** A watch that has ended, for example because its partition has lost its master, is begun again after this many ms. */
 const WATCH_AGAIN_MS = 250
 /**

@@ -244,10 +244,6 @@ function runEach(exchange: BaseExchange, batch: Transaction, options: StoreOptio
  * transaction per key, which keeps that key's operations in order. Any other database gets a single transaction.
  */
 function groupOperations({ database, operations }: Transaction): number[][] {
-  const byKey = new Map<string, number[]>()
-  for (const [index, { key }] of operations.entries()) {
-    const name = database > 0 ? '' : keyText(key)
-    byKey.getOrInsert(name, []).push(index)
-  }
-  return [...byKey.values()]
+  const nameOf = (index: number): string => (database > 0 ? '' : keyText(operations[index]!.key))
+  return [...Map.groupBy(operations.keys(), nameOf).values()]
 }

@@ -45,7 +45,7 @@ class EtcdError extends Error {
 }
 
 export async function* read(server: Server, options: SourceOptions): Batches {
-  const gateway = new EtcdGatewayClient(server, options)
+  using gateway = new EtcdGatewayClient(server, options)
   const expiries = new Map<string, number | undefined>()
   const lastEnd = Buffer.from(prefixEnd(options.prefix) ?? ZERO)
   let from = options.prefix.length === 0 ? ZERO : options.prefix
@@ -54,7 +54,6 @@ export async function* read(server: Server, options: SourceOptions): Batches {
   let depth = options.prefix.length
   let keyCount: number | undefined
   let revision: string | undefined
-  try {
     await gateway.logIn()
     for (;;) {
       const end = Buffer.from(prefixEnd(from.subarray(0, depth)) ?? ZERO)
@@ -98,9 +97,6 @@ export async function* read(server: Server, options: SourceOptions): Batches {
       } else if (end.equals(lastEnd)) return
       else [from, depth] = [end, end.length - 1]
     }
-  } finally {
-    gateway.close()
-  }
 }
 
 /** Adds the expiry of each lease in `kvs` to `expiries`. A lease that is gone gets undefined. */
@@ -164,7 +160,7 @@ class EtcdGatewayClient {
     }
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     this.#isClosed = true
     this.#sender.close()
   }

@@ -1,6 +1,7 @@
 /** The sources of an import: a file in this folder and a row here for each. Only the one in use is loaded. */
 import { stat } from 'node:fs/promises'
 import { endpointText } from '../../../base/index.ts'
+import { orElse } from '../../../base/or-else.ts'
 import { applyQuery } from './redis-query.ts'
 import type { Batches, Server, SourceOptions } from './source.ts'
 
@@ -52,7 +53,8 @@ function serverSource(text: string, scheme: string, passwordDefault: string): So
   if (!URL.canParse(text)) return wrong
   const url = new URL(text)
   const path = (kind.hasDatabases ? /^(?:\/(\d{1,9})?)?$/ : /^\/?$/).exec(url.pathname)
-  const [user, password] = [tryDecode(url.username), tryDecode(url.password)]
+  const decode = (part: string): string | undefined => orElse(undefined, () => decodeURIComponent(part))
+  const [user, password] = [decode(url.username), decode(url.password)]
   // An `@` after a `?` may end a password, whose beginning would then be taken for the host, and printed.
   const isAmbiguous = (kind.applyQuery ? /#|\?.*@/s : /[?#]/).test(text)
   if (path === null || url.hostname === '' || isAmbiguous || user === undefined || password === undefined) return wrong
@@ -75,14 +77,6 @@ function serverSource(text: string, scheme: string, passwordDefault: string): So
     async *read(options) {
       yield* (await kind.load()).read(server, options)
     }
-  }
-}
-
-function tryDecode(text: string): string | undefined {
-  try {
-    return decodeURIComponent(text)
-  } catch {
-    return undefined
   }
 }
 

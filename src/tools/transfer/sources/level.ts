@@ -54,15 +54,11 @@ async function listFiles(path: string): Promise<Array<readonly [name: string, si
 async function copyDatabase(path: string, scratch: string): Promise<string> {
   const copy = join(scratch, 'copy')
   await mkdir(copy)
-  const lock = await lockSource(path, join(scratch, 'lock'))
-  try {
+  await using _lock = await lockSource(path, join(scratch, 'lock'))
     const files = await listFiles(path)
     for (const [name] of files) await copyFile(join(path, name), join(copy, name), constants.COPYFILE_FICLONE)
     // LevelDB's lock does not rule out a change: it may be missing, and other ports lock differently.
     if (String(await listFiles(path)) !== String(files)) throw new Error(IN_USE)
-  } finally {
-    await lock?.close()
-  }
   return copy
 }
 
@@ -86,13 +82,12 @@ async function lockSource(path: string, empty: string): Promise<ClassicLevel | u
 }
 
 async function* readBatches(copy: string, options: SourceOptions): Batches {
-  const level = new ClassicLevel<Buffer, Buffer>(copy, {
+  await using level = new ClassicLevel<Buffer, Buffer>(copy, {
     createIfMissing: false,
     keyEncoding: 'buffer',
     valueEncoding: 'buffer'
   })
   await level.open()
-  try {
     const { prefix } = options
     const endBytes = prefixEnd(prefix)
     const end = endBytes && Buffer.from(endBytes)
@@ -119,7 +114,4 @@ async function* readBatches(copy: string, options: SourceOptions): Batches {
       yield batch
     }
     yield batch
-  } finally {
-    await level.close()
-  }
 }

@@ -41,13 +41,10 @@ export async function* read(path: string, options: SourceOptions): Batches {
 
 /** The chunks are views of one buffer. New ones would make V8 collect its whole heap more often. */
 async function* readChunks(path: string): AsyncGenerator<Buffer, void> {
-  const [file, buffer] = [await open(path), Buffer.allocUnsafe(CHUNK_BYTES)]
-  try {
+  await using file = await open(path)
+const buffer = Buffer.allocUnsafe(CHUNK_BYTES)
     for (let size; (size = (await file.read(buffer, 0, CHUNK_BYTES, null)).bytesRead) > 0;)
       yield buffer.subarray(0, size)
-  } finally {
-    await file.close()
-  }
 }
 
 /** Splits chunks into lines. An oversized line is discarded, and only its size is kept. */

@@ -160,7 +160,7 @@ export class RedisConnection {
     return (await this.send([command]))[0] as Reply
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     this.#socket.destroy()
   }
 }

@@ -49,7 +49,7 @@ export async function logIn(server: Server, options: SourceOptions): Promise<Red
         : `${endpointText(server)} has rejected the password, or needs none; ${PASSWORD_ADVICE}`
     )
   } catch (error) {
-    connection.close()
+    connection[Symbol.dispose]()
     throw error
   }
 }
@@ -59,12 +59,8 @@ async function withConnection<Result>(
   options: SourceOptions,
   use: (connection: RedisConnection) => Promise<Result>
 ): Promise<Result> {
-  const connection = await logIn(server, options)
-  try {
+  using connection = await logIn(server, options)
     return await use(connection)
-  } finally {
-    connection.close()
-  }
 }
 
 export const fetchInfo = async (connection: RedisConnection): Promise<string> =>

@@ -17,8 +17,7 @@ export async function* read(first: Server, options: SourceOptions): Batches {
   const keyCount = holders.flatMap(({ databases }) => databases).reduce((sum, each) => sum + each.keyCount, 0)
   let doneCount = 0
   for (const { server, databases } of holders) {
-    const connection = await logIn(server, options)
-    try {
+    using connection = await logIn(server, options)
       const knows = async (name: string, ...rest: string[]): Promise<boolean> => {
         const reply = await connection.request(name, `${wordOf(options.prefix)}?`, ...rest)
         return !(reply instanceof ErrorReply && reply.text.startsWith('ERR'))
@@ -43,9 +42,6 @@ export async function* read(first: Server, options: SourceOptions): Batches {
       // A replica drops its keys for a full resynchronisation, and keeps its clients connected.
       checkComplete(server, info)
       if (/^number_of_libraries:[1-9]/m.test(info)) options.note('the functions of the source are not imported')
-    } finally {
-      connection.close()
-    }
   }
   for (const holder of holders) await checkSlots(holder, options)
 }
