@@ -500,10 +500,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     return this.#call('page', undefined, async () => {
       const { cursor, limit = 100, ...range } = checkOptions(options, PAGE)
       checkInteger('options.limit', limit, 1, PAGE_LIMIT_MAX)
-      const found: StoredEntry[] = []
       // One more key shows whether another page follows.
       const listing = { withValues: true, decode: undecoded, after: parseCursor(cursor), isInCall: true }
-      for await (const stored of readRange(this.#view, { ...range, limit: limit + 1 }, listing)) found.push(stored)
+      const found = await Array.fromAsync(readRange(this.#view, { ...range, limit: limit + 1 }, listing))
       const entries: Array<Entry<Value, Key>> = []
       for (const stored of found.slice(0, limit)) {
         const entry = await decodeListed(this.#view, stored, range)

@@ -1,4 +1,5 @@
 /** Value encodings: how the client converts an application's values to bytes and back. */
+import { orElse } from '../../base/or-else.ts'
 import { checkValue, describe, invalidArgument, isBytes, mustBe, tagOf } from './arguments.ts'
 import { bytesOf, lossyTextOf, quoteKey, textOf } from './bytes.ts'
 import type { Bytes } from './bytes.ts'
@@ -101,11 +102,8 @@ function decodeJson(stored: Bytes, key: Bytes): unknown {
 
 /** Any stored value in a readable form: its JSON value, or else its text. */
 export function jsonOrText(stored: Bytes): unknown {
-  try {
-    return JSON.parse(lossyTextOf(stored))
-  } catch {
-    return lossyTextOf(stored)
-  }
+  const text = lossyTextOf(stored)
+  return orElse(text, (): unknown => JSON.parse(text))
 }
 
 const JSON_ADVICE = 'JSON holds only plain objects, arrays, strings, finite numbers, booleans and null'

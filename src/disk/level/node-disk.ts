@@ -135,9 +135,7 @@ export class NodeDisk extends SegmentLog {
 
   /** Like `scanChunks`, for entries that have to be in memory together anyway. */
   async scan(range: KeyRange): Promise<DiskEntry[]> {
-    const chunks: Array<readonly DiskEntry[]> = []
-    for await (const chunk of this.scanChunks(range)) chunks.push(chunk)
-    return chunks.flat()
+    return (await Array.fromAsync(this.scanChunks(range))).flat()
   }
 
   /**

@@ -1,6 +1,6 @@
 /** The format of LevelDB's tables (https://github.com/google/leveldb/blob/main/doc/table_format.md). */
 import { isDeepStrictEqual } from 'node:util'
-import { DecodeError } from '../../base/index.ts'
+import { DecodeError, orElse } from '../../base/index.ts'
 import { crc32c, maskCrc, findFlippedBit } from './crc32c.ts'
 import { FormatReader } from './format-reader.ts'
 
@@ -54,11 +54,8 @@ export function correctBit(block: Buffer): { readonly at: number; readonly keeps
   if (bit === undefined) throw new DecodeError(`a block of ${block.length} bytes has a wrong checksum`)
   const [at, damaged] = [bit >>> 3, Buffer.from(block)]
   block[at] = block[at]! ^ (1 << (bit & 7))
-  try {
-    return { at, keepsKeys: isDeepStrictEqual(keysOf(damaged), keysOf(block)) }
-  } catch {
-    return { at, keepsKeys: false } // it cannot be decoded
-  }
+  // The damaged block may be impossible to decode.
+  return { at, keepsKeys: orElse(false, () => isDeepStrictEqual(keysOf(damaged), keysOf(block))) }
 }
 
 /**

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import { orElse } from '../../base/index.ts'
 import { VALUE_BYTES_MAX } from '../../ports/index.ts'
 import type { LoadedScripts } from '../../ports/index.ts'
 import type { MapScript } from '../../../protocols/cluster/index.ts'
@@ -84,12 +85,9 @@ export class ScriptCache {
   #decompress(sum: string): ByteString | undefined {
     const script = this.#replicated.get(sum)
     if (script === undefined) return undefined
-    try {
-      const text = inflateRawSync(script.deflated, { maxOutputLength: VALUE_BYTES_MAX })
-      return sumOf(text) === sum ? this.#insert(sum, text) : undefined
-    } catch {
-      return undefined // a faulty peer has sent these bytes; the client sends the text after `NOSCRIPT`
-    }
+    // A faulty peer may have sent other bytes. The client then sends the text after `NOSCRIPT`.
+    const text = orElse(undefined, () => inflateRawSync(script.deflated, { maxOutputLength: VALUE_BYTES_MAX }))
+    return text !== undefined && sumOf(text) === sum ? this.#insert(sum, text) : undefined
   }
 
   #insert(sum: string, bytes: Buffer): ByteString {

@@ -4,8 +4,7 @@
  * `Buffer`, and is several times slower.
  */
 import { isUtf8 } from 'node:buffer'
-import { toTerminalSafeJson, validateUnixTimeMs } from '../../base/index.ts'
-import { orElse } from '../../base/or-else.ts'
+import { toTerminalSafeJson, validateUnixTimeMs, orElse } from '../../base/index.ts'
 import type { Bytes, StoredEntry } from '../../client/database/index.ts'
 import {
   decodeElements,

@@ -60,8 +60,8 @@ export type JobServer = <Name extends keyof JobCalls>(
 ) => ReturnType<JobCalls[Name]>
 
 /**
- * Runs one job at a time outside the event loop, and enforces the job's time and memory limits. Wakes the node's main
- * loop whenever `poll` has work to do.
+ * Runs one job at a time outside the event loop, and enforces the job's time and memory limits. Requests a turn of
+ * the node whenever `poll` has work to do.
  */
 export interface ProgramWorker {
   /** The job's program, until that has a result. */

@@ -1,7 +1,6 @@
 /** The sources of an import: a file in this folder and a row here for each. Only the one in use is loaded. */
 import { stat } from 'node:fs/promises'
-import { endpointText } from '../../../base/index.ts'
-import { orElse } from '../../../base/or-else.ts'
+import { endpointText, orElse } from '../../../base/index.ts'
 import { applyQuery } from './redis-query.ts'
 import type { Batches, Server, SourceOptions } from './source.ts'
 
