@@ -1,7 +1,7 @@
 /** Reference counting of the nodes that `open` has started in this thread (`DESIGN.md`, "Shared nodes"). */
 import { realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { orElse } from '../base/index.ts'
+import { orElse } from '../base/or-else.ts'
 import { abortError, linkSignals, nowMs, sleep, unchangedError } from '../client/database/index.ts'
 import type { Backend } from '../client/database/index.ts'
 import { cleanText, expandHome } from '../config/written-text.ts'

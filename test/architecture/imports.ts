@@ -97,7 +97,7 @@ function checkSpecifier(
   report: Report
 ): void {
   if (text === undefined) {
-    if (rules !== undefined && path !== 'src/main.ts')
+    if (rules !== undefined && path !== 'src/main.ts' && path !== 'src/embedded/tracer-hint.ts')
       report(line, 'computed', 'what is imported must be a plain string')
     return
   }

@@ -59,6 +59,7 @@ const PORTABLE_FILES = [
   'src/base/backoff.ts',
   'src/base/batching-rule.ts',
   'src/base/queueing-estimate.ts',
+  'src/base/or-else.ts',
   'src/base/routing-batcher.ts',
   'src/base/closest.ts',
   'src/base/terminal-safe.ts',
@@ -213,6 +214,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
     files: [
       'protocols/kv/limits.ts',
       'protocols/kv/system-keys.ts',
+      'src/base/or-else.ts',
       'src/config/written-text.ts',
       'src/runtime/validate-runtime.ts',
       'src/runtime/yarn-pnp.ts'

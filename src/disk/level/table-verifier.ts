@@ -149,8 +149,8 @@ export class TableVerifier {
 
   async #correct(path: string, file: Buffer, offset: number): Promise<void> {
     await using handle = await open(path, 'r+')
-      await handle.write(file, offset, 1, offset)
-      await handle.datasync()
+    await handle.write(file, offset, 1, offset)
+    await handle.datasync()
     this.#log.warn('a table of the database had a wrong bit, which is corrected', { file: path, offset })
   }
 

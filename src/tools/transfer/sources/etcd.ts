@@ -54,49 +54,44 @@ export async function* read(server: Server, options: SourceOptions): Batches {
   let depth = options.prefix.length
   let keyCount: number | undefined
   let revision: string | undefined
-    await gateway.logIn()
-    for (;;) {
-      const end = Buffer.from(prefixEnd(from.subarray(0, depth)) ?? ZERO)
-      const request = { key: from.toString('base64'), range_end: end.toString('base64'), limit, revision }
-      const response = await gateway.request('/v3/kv/range', request).catch((error: unknown) => {
-        if (!(error instanceof EtcdError)) throw error
-        if (error.code === CODE.exhausted && limit > 1) limit = Math.ceil(limit / 8)
-        else if (error.code === CODE.outOfRange && revision !== undefined && error.message.includes('compacted')) {
-          options.note(
-            `etcd has compacted revision ${revision}, so the keys after the first ${doneCount} are those of a later one`
-          )
-          revision = undefined
-        } else throw error
-      })
-      if (response === undefined) continue
-      const { header, kvs = [], more = false, count = '0' } = response.json as unknown as Page
-      revision ??= header.revision
-      keyCount ??= Number(count)
-      await learnExpiries(gateway, kvs, expiries)
-      const batch = new ImportBatch(options)
-      for (const { key, value = '', lease } of kvs) {
-        const expiresAtMs = lease === undefined ? undefined : expiries.get(lease)
-        if (lease !== undefined && expiresAtMs === undefined) batch.vanishedCount++
-        else
-          batch.add({ database: 0, key: Buffer.from(key, 'base64'), value: Buffer.from(value, 'base64'), expiresAtMs })
-      }
-      doneCount += kvs.length
-      batch.share = doneCount / Math.max(1, doneCount, keyCount)
-      yield batch
-      const last = kvs.at(-1)
-      if (last !== undefined)
-        limit = Math.min(
-          PAGE_KEY_COUNT.max,
-          2 * limit,
-          Math.ceil((kvs.length * PAGE_BYTES_TARGET) / response.sizeBytes)
+  await gateway.logIn()
+  for (;;) {
+    const end = Buffer.from(prefixEnd(from.subarray(0, depth)) ?? ZERO)
+    const request = { key: from.toString('base64'), range_end: end.toString('base64'), limit, revision }
+    const response = await gateway.request('/v3/kv/range', request).catch((error: unknown) => {
+      if (!(error instanceof EtcdError)) throw error
+      if (error.code === CODE.exhausted && limit > 1) limit = Math.ceil(limit / 8)
+      else if (error.code === CODE.outOfRange && revision !== undefined && error.message.includes('compacted')) {
+        options.note(
+          `etcd has compacted revision ${revision}, so the keys after the first ${doneCount} are those of a later one`
         )
-      if (more) {
-        if (last === undefined) throw new Error('it says that more keys follow, but sends none')
-        from = Buffer.concat([Buffer.from(last.key, 'base64'), ZERO])
-        if (Number(count) > RANGE_KEY_COUNT_MAX) depth = Math.min(depth + 1, from.length)
-      } else if (end.equals(lastEnd)) return
-      else [from, depth] = [end, end.length - 1]
+        revision = undefined
+      } else throw error
+    })
+    if (response === undefined) continue
+    const { header, kvs = [], more = false, count = '0' } = response.json as unknown as Page
+    revision ??= header.revision
+    keyCount ??= Number(count)
+    await learnExpiries(gateway, kvs, expiries)
+    const batch = new ImportBatch(options)
+    for (const { key, value = '', lease } of kvs) {
+      const expiresAtMs = lease === undefined ? undefined : expiries.get(lease)
+      if (lease !== undefined && expiresAtMs === undefined) batch.vanishedCount++
+      else batch.add({ database: 0, key: Buffer.from(key, 'base64'), value: Buffer.from(value, 'base64'), expiresAtMs })
     }
+    doneCount += kvs.length
+    batch.share = doneCount / Math.max(1, doneCount, keyCount)
+    yield batch
+    const last = kvs.at(-1)
+    if (last !== undefined)
+      limit = Math.min(PAGE_KEY_COUNT.max, 2 * limit, Math.ceil((kvs.length * PAGE_BYTES_TARGET) / response.sizeBytes))
+    if (more) {
+      if (last === undefined) throw new Error('it says that more keys follow, but sends none')
+      from = Buffer.concat([Buffer.from(last.key, 'base64'), ZERO])
+      if (Number(count) > RANGE_KEY_COUNT_MAX) depth = Math.min(depth + 1, from.length)
+    } else if (end.equals(lastEnd)) return
+    else [from, depth] = [end, end.length - 1]
+  }
 }
 
 /** Adds the expiry of each lease in `kvs` to `expiries`. A lease that is gone gets undefined. */

@@ -55,10 +55,10 @@ async function copyDatabase(path: string, scratch: string): Promise<string> {
   const copy = join(scratch, 'copy')
   await mkdir(copy)
   await using _lock = await lockSource(path, join(scratch, 'lock'))
-    const files = await listFiles(path)
-    for (const [name] of files) await copyFile(join(path, name), join(copy, name), constants.COPYFILE_FICLONE)
-    // LevelDB's lock does not rule out a change: it may be missing, and other ports lock differently.
-    if (String(await listFiles(path)) !== String(files)) throw new Error(IN_USE)
+  const files = await listFiles(path)
+  for (const [name] of files) await copyFile(join(path, name), join(copy, name), constants.COPYFILE_FICLONE)
+  // LevelDB's lock does not rule out a change: it may be missing, and other ports lock differently.
+  if (String(await listFiles(path)) !== String(files)) throw new Error(IN_USE)
   return copy
 }
 
@@ -88,30 +88,30 @@ async function* readBatches(copy: string, options: SourceOptions): Batches {
     valueEncoding: 'buffer'
   })
   await level.open()
-    const { prefix } = options
-    const endBytes = prefixEnd(prefix)
-    const end = endBytes && Buffer.from(endBytes)
-    const sizeBytes = await level.approximateSize(prefix, end ?? LAST_KEY)
-    const iterator = level.iterator({
-      ...(prefix.length > 0 && { gte: prefix }),
-      ...(end && { lt: end }),
-      highWaterMarkBytes: BATCH_BYTES
-    })
-    let batch = new ImportBatch(options)
-    // Searches LevelDB's `LOG` file, the only place where it reports skipping damage in its write-ahead log.
-    for (const [, name, bytes] of (await readFile(join(copy, 'LOG'), 'latin1')).matchAll(
-      /(\d+\.log): dropping (\d+) bytes/g
-    ))
-      batch.reject({}, 'malformed', `${bytes} bytes of ${name} are damaged, and their writes are missing`)
-    for (let found; (found = await iterator.nextv(BATCH_KEY_COUNT)).length > 0; batch = new ImportBatch(options)) {
-      for (const [key, value] of found) batch.add({ database: 0, key, value, expiresAtMs: undefined })
-      for (const [key] of found.filter(([each]) => each.length > 0 && each.every((byte) => byte === 0)))
-        options.note(
-          `gokeydb/level looks for the key 0x${key.toString('hex')} under one more zero byte; if you use it, put that key again`
-        )
-      const [last] = found.at(-1)!
-      batch.share = (await level.approximateSize(prefix, last)) / Math.max(1, sizeBytes)
-      yield batch
-    }
+  const { prefix } = options
+  const endBytes = prefixEnd(prefix)
+  const end = endBytes && Buffer.from(endBytes)
+  const sizeBytes = await level.approximateSize(prefix, end ?? LAST_KEY)
+  const iterator = level.iterator({
+    ...(prefix.length > 0 && { gte: prefix }),
+    ...(end && { lt: end }),
+    highWaterMarkBytes: BATCH_BYTES
+  })
+  let batch = new ImportBatch(options)
+  // Searches LevelDB's `LOG` file, the only place where it reports skipping damage in its write-ahead log.
+  for (const [, name, bytes] of (await readFile(join(copy, 'LOG'), 'latin1')).matchAll(
+    /(\d+\.log): dropping (\d+) bytes/g
+  ))
+    batch.reject({}, 'malformed', `${bytes} bytes of ${name} are damaged, and their writes are missing`)
+  for (let found; (found = await iterator.nextv(BATCH_KEY_COUNT)).length > 0; batch = new ImportBatch(options)) {
+    for (const [key, value] of found) batch.add({ database: 0, key, value, expiresAtMs: undefined })
+    for (const [key] of found.filter(([each]) => each.length > 0 && each.every((byte) => byte === 0)))
+      options.note(
+        `gokeydb/level looks for the key 0x${key.toString('hex')} under one more zero byte; if you use it, put that key again`
+      )
+    const [last] = found.at(-1)!
+    batch.share = (await level.approximateSize(prefix, last)) / Math.max(1, sizeBytes)
     yield batch
+  }
+  yield batch
 }

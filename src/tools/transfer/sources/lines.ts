@@ -42,9 +42,8 @@ export async function* read(path: string, options: SourceOptions): Batches {
 /** The chunks are views of one buffer. New ones would make V8 collect its whole heap more often. */
 async function* readChunks(path: string): AsyncGenerator<Buffer, void> {
   await using file = await open(path)
-const buffer = Buffer.allocUnsafe(CHUNK_BYTES)
-    for (let size; (size = (await file.read(buffer, 0, CHUNK_BYTES, null)).bytesRead) > 0;)
-      yield buffer.subarray(0, size)
+  const buffer = Buffer.allocUnsafe(CHUNK_BYTES)
+  for (let size; (size = (await file.read(buffer, 0, CHUNK_BYTES, null)).bytesRead) > 0;) yield buffer.subarray(0, size)
 }
 
 /** Splits chunks into lines. An oversized line is discarded, and only its size is kept. */

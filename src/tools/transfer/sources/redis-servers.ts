@@ -60,7 +60,7 @@ async function withConnection<Result>(
   use: (connection: RedisConnection) => Promise<Result>
 ): Promise<Result> {
   using connection = await logIn(server, options)
-    return await use(connection)
+  return await use(connection)
 }
 
 export const fetchInfo = async (connection: RedisConnection): Promise<string> =>

@@ -18,30 +18,30 @@ export async function* read(first: Server, options: SourceOptions): Batches {
   let doneCount = 0
   for (const { server, databases } of holders) {
     using connection = await logIn(server, options)
-      const knows = async (name: string, ...rest: string[]): Promise<boolean> => {
-        const reply = await connection.request(name, `${wordOf(options.prefix)}?`, ...rest)
-        return !(reply instanceof ErrorReply && reply.text.startsWith('ERR'))
-      }
-      const expiryCommand = (await knows('PEXPIRETIME')) ? 'PEXPIRETIME' : 'PTTL'
-      const hasFieldExpiry = await knows('HTTL', 'FIELDS', '1', '?')
-      for (const { database, keyCount: count, line = '' } of databases) {
-        if (database !== 0) expectSuccess(await connection.request('SELECT', String(database)), `SELECT ${database}`)
-        const mayExpireFields = hasFieldExpiry && !NO_FIELD_EXPIRES.test(line)
-        const reading: ReadContext = { connection, database, expiryCommand, mayExpireFields, options }
-        const endCount = doneCount + count
-        for await (const keys of scan(reading)) {
-          // A `SCAN` step examines about `SCAN_COUNT` keys, however few have the prefix.
-          doneCount = Math.min(endCount, doneCount + SCAN_COUNT)
-          for await (const batch of readBatches(keys, reading)) {
-            batch.share = doneCount / Math.max(1, keyCount)
-            yield batch
-          }
+    const knows = async (name: string, ...rest: string[]): Promise<boolean> => {
+      const reply = await connection.request(name, `${wordOf(options.prefix)}?`, ...rest)
+      return !(reply instanceof ErrorReply && reply.text.startsWith('ERR'))
+    }
+    const expiryCommand = (await knows('PEXPIRETIME')) ? 'PEXPIRETIME' : 'PTTL'
+    const hasFieldExpiry = await knows('HTTL', 'FIELDS', '1', '?')
+    for (const { database, keyCount: count, line = '' } of databases) {
+      if (database !== 0) expectSuccess(await connection.request('SELECT', String(database)), `SELECT ${database}`)
+      const mayExpireFields = hasFieldExpiry && !NO_FIELD_EXPIRES.test(line)
+      const reading: ReadContext = { connection, database, expiryCommand, mayExpireFields, options }
+      const endCount = doneCount + count
+      for await (const keys of scan(reading)) {
+        // A `SCAN` step examines about `SCAN_COUNT` keys, however few have the prefix.
+        doneCount = Math.min(endCount, doneCount + SCAN_COUNT)
+        for await (const batch of readBatches(keys, reading)) {
+          batch.share = doneCount / Math.max(1, keyCount)
+          yield batch
         }
       }
-      const info = await fetchInfo(connection)
-      // A replica drops its keys for a full resynchronisation, and keeps its clients connected.
-      checkComplete(server, info)
-      if (/^number_of_libraries:[1-9]/m.test(info)) options.note('the functions of the source are not imported')
+    }
+    const info = await fetchInfo(connection)
+    // A replica drops its keys for a full resynchronisation, and keeps its clients connected.
+    checkComplete(server, info)
+    if (/^number_of_libraries:[1-9]/m.test(info)) options.note('the functions of the source are not imported')
   }
   for (const holder of holders) await checkSlots(holder, options)
 }
