@@ -11,7 +11,7 @@ async function recordSyncs(platform: NodeJS.Platform): Promise<boolean[]> {
   await write(disk, put('first', 'creates the marker file'))
   const original = { open: files.open, platform: process.platform }
   const syncs: boolean[] = []
-  const handle = { sync: () => syncs.push(disk.get(Buffer.from('key')) !== undefined), close: () => {} }
+  const handle = { sync: () => syncs.push(disk.get(Buffer.from('key')) !== undefined), [Symbol.asyncDispose]: () => {} }
   const install = (parts: { open: unknown; platform: string }): void => {
     Object.defineProperty(process, 'platform', { value: parts.platform })
     Object.assign(files, { open: parts.open })
