@@ -104,13 +104,5 @@ export function assembleNode(
     (isWanted, done) => status.surveys.poll(['members'], isWanted, ({ conditions }) => done(conditions))
   )
   const status = createStatus({ ...lower, ...integrity, ...store, ...control }, lifecycle)
-  for (const part of [control.rebalancer, status.activity, status.transferProgress, status.integrity]) {
-    const run = (nowMs: number): void => {
-      part.tick(nowMs)
-      timer.start(part.nextDeadlineMs)
-    }
-    timers.poll(run)
-    const timer = timers.add('periodic part', run)
-  }
   return { partitions, cluster, integrity, store, control, status }
 }

@@ -63,10 +63,3 @@ export interface Environment extends Pick<
   readonly turn: Turn
   readonly timers: Timers
 }
-
-/** A component of the node that is called periodically, to check its timers and the state of other components. */
-export interface PeriodicPart {
-  tick(nowMs: number): void
-  /** The latest time at which `tick` has to be called, or Infinity. */
-  readonly nextDeadlineMs: number
-}

@@ -97,7 +97,7 @@ export abstract class LocalApi implements NodeApi {
     forwardWatchUpdate: ([to, body], callback) => callback(this.parts.store.watchUpdates.forward(to, body)),
     scrub: ([run], callback, nowMs) => this.parts.integrity.scrubRuns.request(run, nowMs, callback),
     survey: ([request], callback) => this.parts.status.surveys.request(request, callback),
-    namedClients: (_request, callback, nowMs) => this.parts.status.clientSurvey.request(nowMs, callback),
+    namedClients: (_request, callback) => this.parts.status.clientSurvey.request(callback),
     kill: ([target], callback, nowMs) => this.parts.status.kills.request(target, nowMs, callback)
   }
 

@@ -2,6 +2,7 @@ import { SYSTEM_PARTITION, toGeneration, toLogIndex, toMemberId, toTerm } from '
 import type { Generation, MemberId } from '../../src/base/index.ts'
 import { applyMapCommand, rolesOf } from '../../src/core/cluster-map/index.ts'
 import { Coordinator } from '../../src/node/control/coordinator/coordinator.ts'
+import { Timers } from '../../src/node/timers.ts'
 import type { ClusterMap, MapCommand } from '../../protocols/cluster/index.ts'
 import { createTestMap } from '../core/cluster-map/harness.ts'
 import { expect } from '../harness.ts'
@@ -38,6 +39,7 @@ export class CoordinatorFixture {
   /** Members without a connection to the coordinator. */
   readonly disconnectedMembers = new Set<number>()
   readonly coordinator: Coordinator
+  readonly timers = new Timers()
   #proposed: MapCommand[] = []
   #index = 1
 
@@ -52,6 +54,7 @@ export class CoordinatorFixture {
       fakeContext({
         replicas: { system: this },
         cluster: this,
+        timers: this.timers,
         health: this,
         options: { tuning: { replaceAfterMs: REPLACE_AFTER_MS, planStallMsMax: 60_000 } }
       })
@@ -99,7 +102,7 @@ export class CoordinatorFixture {
 
   /** Lets the coordinator run once and applies the commands that it proposes. */
   commands(nowMs: number): MapCommand[] {
-    this.coordinator.tick(nowMs)
+    this.timers.run(nowMs)
     const commands = this.#proposed
     this.#proposed = []
     for (const command of commands) this.map = applyMapCommand(this.map, command).map

@@ -1,11 +1,9 @@
 import { Prng } from '../../base/index.ts'
 import type { MemberId } from '../../base/index.ts'
-import type { ClusterMap } from '../../../protocols/cluster/index.ts'
 import type { RpcDispatcher } from '../cluster/index.ts'
 import { CoordinatorRpc, FROM_MEMBERS } from '../cluster/index.ts'
 import type { ControlContext } from './context.ts'
 import type { ReplicaVerifier } from '../integrity/index.ts'
-import type { PeriodicPart } from '../environment.ts'
 import { MapChangeProposer } from './member/map-change-proposer.ts'
 import { CoordinatorClient } from './member/coordinator-client.ts'
 import { ConfigEditProposer } from './member/config-edit-proposer.ts'
@@ -17,7 +15,7 @@ import { CoordinatorService } from './coordinator/coordinator-service.ts'
 import { Coordinator } from './coordinator/coordinator.ts'
 import { LeaveCanceller } from './member/leave-canceller.ts'
 import { ClusterVersionRaiser } from './coordinator/cluster-version-raiser.ts'
-import { ZoneUpdater } from './member/zone-updater.ts'
+import { updateZones } from './member/zone-updater.ts'
 import { PlacementReporter } from './master/placement-reporter.ts'
 import { PlacementReconciler } from './master/reconciler.ts'
 import { QuorumRecovery } from './coordinator/recovery.ts'
@@ -47,15 +45,6 @@ export class Rebalancer {
   readonly #reconciler: PlacementReconciler
   readonly #changes: MapChangeProposer
   readonly #plans: CoordinatorRpc<'plan'>
-  /** The parts that only need ticks, in the order in which they get them. */
-  readonly #periodic: readonly PeriodicPart[]
-  /**
-   * True if this node was in the cluster map at the last tick, or if `checkSoon` was called since then (a new map may
-   * include this node). While it is false, the reconciler does not run and its deadline goes stale, so `nextDeadlineMs`
-   * ignores that deadline.
-   */
-  #isPlaced = false
-  #map: ClusterMap | undefined
 
   constructor(
     node: ControlContext,
@@ -65,7 +54,7 @@ export class Rebalancer {
     random: Prng,
     pollMembers: PollMembers
   ) {
-    const { cluster, replicas, health, log } = node
+    const { cluster, health, commit, timers } = node
     const coordinator = new Coordinator(node)
     this.#node = node
     this.#coordinator = coordinator
@@ -78,7 +67,6 @@ export class Rebalancer {
       coordinator.report(placements, member)
     })
     this.service = new CoordinatorService(node, coordinator, new QuorumRecovery(node, calls, random), this.reports)
-    const clusterVersionRaiser = new ClusterVersionRaiser(node, calls)
     this.#reconciler = new PlacementReconciler(node, this.reports, new ReplicaRemovalGuard(node, verified))
     const settingsService = new SettingsService(node, coordinator)
     this.settings = new CoordinatorRpc(calls, 'settings', new Prng(`${node.options.seed}/settings`), {
@@ -123,22 +111,19 @@ export class Rebalancer {
     this.file = new ConfigEditProposer(node, this.settings)
     this.poller = new CoordinatorPoller(node, this.#plans, recentWrites)
     this.client = new CoordinatorClient(node, this.#changes, this.#plans)
-    this.#periodic = [
-      settingsService,
-      clusterVersionRaiser,
-      new LeaveCanceller(replicas.system, health, coordinator, log),
-      coordinator,
-      this.file,
-      new StartCountProposer(node, this.settings),
-      this.poller,
-      new ZoneUpdater(node, this.#changes),
-      this.handover
-    ]
+    // These run on their timers alone.
+    new ClusterVersionRaiser(node, calls)
+    new LeaveCanceller(node, coordinator)
+    new StartCountProposer(node, this.settings)
+    updateZones(node, this.#changes)
+    timers.poll((nowMs) => {
+      const lateMs = Math.max(0, nowMs - commit.flushDueMs)
+      if (health.faults.tick(lateMs, nowMs)) this.reports.send([], lateMs)
+    })
   }
 
   /** Brings the next checks forward, because the map or the content of a partition has changed. */
   checkSoon(): void {
-    this.#isPlaced = true
     this.#reconciler.checkSoon()
     this.#coordinator.checkSoon()
   }
@@ -157,27 +142,5 @@ export class Rebalancer {
       planRequests: this.#plans.count,
       settingsRequests: this.settings.count
     }
-  }
-
-  get nextDeadlineMs(): number {
-    let nextMs = this.#isPlaced ? this.#reconciler.nextDeadlineMs : Infinity
-    for (const part of this.#periodic) nextMs = Math.min(nextMs, part.nextDeadlineMs)
-    return nextMs
-  }
-
-  tick(nowMs: number): void {
-    const {
-      cluster: { map, selfMember: self },
-      replicas,
-      commit
-    } = this.#node
-    this.#isPlaced = map !== undefined && self !== undefined
-    if (map !== undefined && map !== this.#map) this.#coordinator.reports.forgetMerged(map)
-    this.#map = map
-    const lateMs = Math.max(0, nowMs - commit.flushDueMs)
-    if (this.#node.health.faults.tick(lateMs, nowMs)) this.reports.send([], lateMs)
-    if (map !== undefined && self !== undefined)
-      this.#reconciler.tick(replicas.all, replicas.schedule.activity, map, self, nowMs)
-    for (const part of this.#periodic) part.tick(nowMs)
   }
 }

@@ -27,8 +27,6 @@ type ActivityCallback = (report: ActivityReport | undefined) => void
  * from other members (`src/node/store/requests/DESIGN.md`, "Measuring requests").
  */
 export class ActivitySurvey {
-  /** This class needs no timer: stale cached replies can be dropped in the next turn. */
-  readonly nextDeadlineMs = Infinity
   readonly #node: StatusContext
   readonly #rpc: BroadcastRpc<'activity'>
   readonly #replies = new Map<MemberId, { readonly activity: NodeActivity; readonly atMs: number }>()
@@ -56,6 +54,7 @@ export class ActivitySurvey {
         if (id === this.#id) this.#take(member, activity, nowMs)
       }
     })
+    node.timers.every('forget activity', ROUND_EVERY_MS, (nowMs) => this.#forget(nowMs))
   }
 
   /** The number of callers that wait for an activity report. */
@@ -97,7 +96,7 @@ export class ActivitySurvey {
     if (this.#silent.delete(member)) this.#replies.set(member, { activity, atMs: nowMs })
   }
 
-  tick(nowMs: number): void {
+  #forget(nowMs: number): void {
     if (this.#report === undefined || nowMs < this.#beganMs + FORGET_AFTER_MS) return
     this.#report = undefined
     this.#replies.clear()

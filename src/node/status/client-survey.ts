@@ -44,7 +44,7 @@ export class ClientSurvey {
    * Requests the other members' named Redis connections.
    * @param callback receives the replies to a query that is sent after this call
    */
-  request(_nowMs: number, callback: ClientsCallback): void {
+  request(callback: ClientsCallback): void {
     this.#waiting.push(callback)
     if (!this.#isInFlight) this.#timer.throttle(ROUND_EVERY_MS)
   }

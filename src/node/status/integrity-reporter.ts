@@ -1,4 +1,5 @@
 import type { ReplicaFaults } from '../../../protocols/cluster/index.ts'
+import { DEFERRABLE, type Timer } from '../timers.ts'
 import type { StatusContext } from './context.ts'
 
 /**
@@ -12,24 +13,21 @@ export const hasFaults = ({ damaged, lost, differing }: ReplicaFaults): boolean 
 
 /** Reports this node's faulty replicas to the other members. */
 export class IntegrityReporter {
-  /** This reporter needs no timer, because a turn runs at least once a second anyway. */
-  readonly nextDeadlineMs = Infinity
   readonly #node: StatusContext
-  #reportAtMs = -Infinity
+  readonly #timer: Timer
   #hadFaults = false
 
   constructor(node: StatusContext) {
     this.#node = node
+    this.#timer = node.timers.every('report faults', REPORT_EVERY_MS, (nowMs) => this.#report(nowMs))
   }
 
-  /** Makes the next `tick` report this node's damaged replicas, so that a newly connected member learns of them. */
+  /** Has the next turn report this node's damaged replicas, so that a newly connected member learns of them. */
   reportSoon(): void {
-    this.#reportAtMs = -Infinity
+    this.#timer.start(0, DEFERRABLE)
   }
 
-  tick(nowMs: number): void {
-    if (nowMs < this.#reportAtMs) return
-    this.#reportAtMs = nowMs + REPORT_EVERY_MS
+  #report(nowMs: number): void {
     const { cluster, health } = this.#node
     const faults = this.#node.integrityFigures().faults()
     if (cluster.selfMember === undefined || !(hasFaults(faults) || this.#hadFaults)) return

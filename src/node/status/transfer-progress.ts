@@ -8,25 +8,17 @@ const SAMPLE_EVERY_MS = 1000
 
 /** Tracks the progress of replica transfers to or from this node, and for how long they have stalled. */
 export class ReplicaTransferProgress {
-  /** This class needs no timer, because a turn runs at least once a second anyway. */
-  readonly nextDeadlineMs = Infinity
   readonly #node: StatusContext
-  #sampleAtMs = -Infinity
   /**
    * A fingerprint of how far the replica transfers had got at the last sample, to detect a stall. Empty if there was
    * nothing to transfer.
    */
-  #mark = ''
+  #fingerprint = ''
   #advancedMs = 0
 
   constructor(node: StatusContext) {
     this.#node = node
-  }
-
-  tick(nowMs: number): void {
-    if (nowMs < this.#sampleAtMs) return
-    this.#sampleAtMs = nowMs + SAMPLE_EVERY_MS
-    this.report(nowMs)
+    node.timers.every('sample transfers', SAMPLE_EVERY_MS, (nowMs) => this.report(nowMs))
   }
 
   /**
@@ -49,13 +41,13 @@ export class ReplicaTransferProgress {
     }
     const isLeaving = map.members.some(({ id, leaving }) => id === self && leaving)
     if (done === placed && !cluster.record.now.isJoining && !isLeaving) {
-      this.#mark = ''
+      this.#fingerprint = ''
       return undefined
     }
     const { underReplicatedCount } = this.#node.controlFigures()
-    const mark = [done, this.#node.integrityFigures().snapshotBytes, underReplicatedCount].join()
-    if (mark !== this.#mark) this.#advancedMs = nowMs
-    this.#mark = mark
+    const fingerprint = [done, this.#node.integrityFigures().snapshotBytes, underReplicatedCount].join()
+    if (fingerprint !== this.#fingerprint) this.#advancedMs = nowMs
+    this.#fingerprint = fingerprint
     const total = isLeaving ? placed : Math.max(placed, evenShare(map))
     return { done, total, idleMs: Math.round(nowMs - this.#advancedMs) }
   }

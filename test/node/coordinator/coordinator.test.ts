@@ -154,7 +154,7 @@ suite('the coordinator', ({ test }) => {
     other.report()
     other.isCoordinator = false
     expect.equal(other.commands(0), [])
-    expect.is(other.coordinator.nextDeadlineMs, Infinity)
+    expect.is(other.timers.nextDeadlineMs, Infinity)
     const placed = new CoordinatorFixture(4, 16, { placed: true })
     placed.report()
     expect.equal(placed.commands(0), [])

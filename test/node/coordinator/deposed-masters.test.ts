@@ -1,5 +1,6 @@
 import { toGeneration, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../../src/base/index.ts'
 import { Coordinator } from '../../../src/node/control/coordinator/coordinator.ts'
+import { Timers } from '../../../src/node/timers.ts'
 import { createTestMap } from '../../core/cluster-map/harness.ts'
 import { expect, suite } from '../../harness.ts'
 import { fakeContext } from '../fake-context.ts'
@@ -7,8 +8,10 @@ import { fakeContext } from '../fake-context.ts'
 suite('the report of a deposed master', ({ test }) => {
   test('that arrives after the first one of its successor does not bar a member from leaving', () => {
     const map = createTestMap({ nodeCount: 4, partitionCount: 1, replicaCount: 3 })
+    const timers = new Timers()
     const coordinator = new Coordinator(
       fakeContext({
+        timers,
         replicas: {
           system: { coordinatorMap: map, isMapChanging: false, isMapOutdated: false, proposeMap: () => true }
         },
@@ -49,13 +52,13 @@ suite('the report of a deposed master', ({ test }) => {
       )
     }
     const objection = (): string | undefined => coordinator.validator.validateLeave(map, toMemberId(1))
-    coordinator.tick(0)
+    timers.run(0)
     report(2, 2, [])
     report(1, 1, [3])
-    coordinator.tick(3000)
+    timers.run(3000)
     expect.is(objection(), undefined)
     report(2, 2, [3])
-    coordinator.tick(6000)
+    timers.run(6000)
     expect.match(objection() ?? '', /too few other members can use one/)
   })
 })

@@ -5,6 +5,7 @@ import { CoordinatorPoller } from '../../../src/node/control/member/coordinator-
 import { failureTolerance } from '../../../src/node/control/coordinator/tolerance.ts'
 import type { Replica } from '../../../src/node/partitions/replicas/replica/replica.ts'
 import { DiskError } from '../../../src/ports/index.ts'
+import { Timers } from '../../../src/node/timers.ts'
 import { namedOrigin } from '../../../sim/world/identities.ts'
 import { World } from '../../../sim/world/world.ts'
 import { expect, suite } from '../../harness.ts'
@@ -194,9 +195,9 @@ suite('the number of nodes that may be lost', ({ test }) => {
 
   test('is requested again each time it is needed, and old responses expire', () => {
     let requested = 0
-    const turn = { nowMs: 0 }
+    const [turn, timers] = [{ nowMs: 0 }, new Timers()]
     const reported = new CoordinatorPoller(
-      fakeContext({ turn, cluster: { record: { now: { isJoining: false } } } }),
+      fakeContext({ turn, timers, cluster: { record: { now: { isJoining: false } } } }),
       fake({
         request: (_partitionCount, _timeoutMs, _nowMs, callback) => {
           requested++
@@ -208,7 +209,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
     const at = (nowMs: number): number | undefined => {
       turn.nowMs = nowMs
       const known = reported.read(nowMs)?.tolerance
-      reported.tick(nowMs)
+      timers.run(nowMs)
       return known
     }
     expect.equal([0, 10_000, 15_000, 20_000, 60_000, 60_001, 200_000].map(at), [undefined, 1, 2, 2, 2, 4, undefined])

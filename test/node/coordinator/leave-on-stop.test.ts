@@ -1,13 +1,12 @@
-import { silentLogger, toGeneration, toMemberId } from '../../../src/base/index.ts'
+import { toGeneration, toMemberId } from '../../../src/base/index.ts'
 import type { KvErrorDetail } from '../../../src/base/index.ts'
 import { applyMapCommand } from '../../../src/core/cluster-map/index.ts'
-import type { MemberHealth } from '../../../src/node/cluster/peers/member-health.ts'
-import type { Coordinator } from '../../../src/node/control/coordinator/coordinator.ts'
 import { LeaveCanceller } from '../../../src/node/control/member/leave-canceller.ts'
 import { calmLink } from '../../../sim/network/link-options.ts'
 import type { World } from '../../../sim/world/world.ts'
 import { createTestMap } from '../../core/cluster-map/harness.ts'
 import { expect, suite } from '../../harness.ts'
+import { fake, fakeContext } from '../fake-context.ts'
 import { leave } from '../recovery-scenario.ts'
 import { expectAllKeys, writeKeys, startGrownCluster, mapOn } from '../scaling-world.ts'
 
@@ -97,25 +96,18 @@ suite('a process that leaves the cluster when it is stopped', ({ test }) => {
     let isCoordinating = false
     const cancelledMs: number[] = []
     let nowMs = 0
-    const departures = new LeaveCanceller(
-      {
-        get coordinatorMap() {
-          return isCoordinating ? map : undefined
-        },
-        isMapChanging: false,
-        isMapOutdated: false,
-        proposeMap: ({ kind }) => {
-          if (kind === 'stay') cancelledMs.push(nowMs)
-          return true
-        }
+    const system = {
+      get coordinatorMap() {
+        return isCoordinating ? map : undefined
       },
-      { hasEnded: () => false, isPresent: () => false } as unknown as MemberHealth,
-      { validator: { isNeeded: () => false } } as unknown as Coordinator,
-      silentLogger
-    )
+      isMapChanging: false,
+      proposeMap: ({ kind }: { kind: string }) => kind !== 'stay' || cancelledMs.push(nowMs) > 0
+    }
+    const node = fakeContext({ replicas: { system }, health: { hasEnded: () => false, isPresent: () => false } })
+    new LeaveCanceller(node, fake({ validator: { isNeeded: () => false } }))
     for (; nowMs <= 12_000; nowMs += 500) {
       isCoordinating = nowMs >= 10_000
-      departures.tick(nowMs)
+      node.timers.run(nowMs)
     }
     expect.equal(cancelledMs, [12_000])
   })

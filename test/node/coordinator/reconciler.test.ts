@@ -90,10 +90,10 @@ suite('a replica that the map does not place here', ({ test }) => {
       cluster
     )
     const replica = undesired({ retiredIndex: 7, isInstalling: true, lastLeaderContactMs: 0 })
-    reconciler.tick([replica], 0, map, toMemberId(2), 1000)
+    reconciler.check([replica], map, toMemberId(2), 1000)
     expect.equal(indexes, [])
     cluster.isBehind = false
-    reconciler.tick([replica], 0, map, toMemberId(2), 1100)
+    reconciler.check([replica], map, toMemberId(2), 1100)
     expect.equal(indexes, [7])
   })
 
@@ -101,10 +101,10 @@ suite('a replica that the map does not place here', ({ test }) => {
     const reconciler = createReconciler()
     const replica = undesired({ retiredIndex: 7, isInstalling: true, lastLeaderContactMs: 0 })
     replica.isReceiving = true
-    reconciler.tick([replica], 0, map, toMemberId(2), 1000)
+    reconciler.check([replica], map, toMemberId(2), 1000)
     expect.equal(retired, [])
     replica.isReceiving = false
-    reconciler.tick([replica], 0, map, toMemberId(2), 1100)
+    reconciler.check([replica], map, toMemberId(2), 1100)
     expect.equal(retired, [7])
   })
 
@@ -112,9 +112,9 @@ suite('a replica that the map does not place here', ({ test }) => {
     const reconciler = createReconciler()
     retired.length = 0
     const group = { retiredIndex: 7, isInstalling: false, lastLeaderContactMs: 0, commitIndex: 6 }
-    reconciler.tick([undesired({ ...group, appliedIndex: 5 })], 0, map, toMemberId(2), 1000)
+    reconciler.check([undesired({ ...group, appliedIndex: 5 })], map, toMemberId(2), 1000)
     expect.equal(retired, [])
-    reconciler.tick([undesired({ ...group, appliedIndex: 6 })], 0, map, toMemberId(2), 1100)
+    reconciler.check([undesired({ ...group, appliedIndex: 6 })], map, toMemberId(2), 1100)
     expect.equal(retired, [7])
   })
 
@@ -122,7 +122,7 @@ suite('a replica that the map does not place here', ({ test }) => {
     const requested: Array<readonly [members: readonly number[], nowMs: number]> = []
     const reconciler = createReconciler()
     const replica = undesired({ isInstalling: false, lastLeaderContactMs: 600 }, requested)
-    for (let nowMs = 1000; nowMs < 3000; nowMs += 100) reconciler.tick([replica], 0, map, toMemberId(2), nowMs)
+    for (let nowMs = 1000; nowMs < 3000; nowMs += 100) reconciler.check([replica], map, toMemberId(2), nowMs)
     expect.equal(requested, [
       [[1], 1100],
       [[1], 2100]
@@ -176,8 +176,7 @@ suite('a master whose slave has no usable replica', ({ test }) => {
       }
     )
     const placed = mapWith([0, 1])
-    for (const [isMaster, atMs] of steps)
-      reconciler.tick([replicaOf(isMaster)], 0, placed, toMemberId(1), (nowMs = atMs))
+    for (const [isMaster, atMs] of steps) reconciler.check([replicaOf(isMaster)], placed, toMemberId(1), (nowMs = atMs))
     return times
   }
 
@@ -233,7 +232,7 @@ suite('the report that is sent when a learner is added', ({ test }) => {
       (sent) => {
         for (const report of sent) reports.take(report, toMemberId(1), 1000)
       }
-    ).tick([replica], 0, placed, toMemberId(1), 1000)
+    ).check([replica], placed, toMemberId(1), 1000)
     expect.equal(reports.of(toPartitionId(0))?.learners, [2])
     return reports
   }
@@ -293,9 +292,9 @@ suite('a new master', ({ test }) => {
           followers: [follower(2, 9), follower(3, matchIndex)]
         }
       }) as unknown as Replica
-    reconciler.tick([replicaWith(1)], 0, mapWith([0, 2]), toMemberId(1), 1000)
+    reconciler.check([replicaWith(1)], mapWith([0, 2]), toMemberId(1), 1000)
     expect.equal(steps, [])
-    reconciler.tick([replicaWith(5)], 0, mapWith([0, 2]), toMemberId(1), 1100)
+    reconciler.check([replicaWith(5)], mapWith([0, 2]), toMemberId(1), 1100)
     expect.equal(steps, ['promote 3'])
   })
 })
@@ -326,7 +325,7 @@ suite('the report that is sent when a learner is promoted', ({ test }) => {
     reconcilerWith(
       () => {},
       (sent) => reports.push(...sent)
-    ).tick([replica as unknown as Replica], 0, mapWith([0, 1, 2]), toMemberId(1), 1000)
+    ).check([replica as unknown as Replica], mapWith([0, 1, 2]), toMemberId(1), 1000)
     expect.equal([group.configuration.voters.length, reports[0]?.voters.length], [3, 2])
   })
 })

@@ -4,6 +4,7 @@ import type { ClusterMap, ClusterMessage } from '../../../../protocols/cluster/i
 import type { ClusterVersionTracker, RpcDispatcher } from '../../cluster/index.ts'
 import { FROM_MEMBERS } from '../../cluster/index.ts'
 import type { ControlContext } from '../context.ts'
+import type { Timer } from '../../timers.ts'
 
 /** How often the coordinator checks whether the cluster version can rise, and repeats its requests, in ms. */
 const CHECK_EVERY_MS = 500
@@ -30,7 +31,8 @@ export class ClusterVersionRaiser {
    * valid, but the highest version that it supports may change when it restarts.
    */
   readonly #responses = new Map<PeerId, ClusterVersionReply & { readonly generation: Generation | undefined }>()
-  #checkAtMs = Infinity
+  /** Runs while this node is the coordinator, and knows a higher version than the cluster's. */
+  readonly #timer: Timer
 
   constructor(node: ControlContext, calls: RpcDispatcher) {
     this.#node = node
@@ -38,10 +40,15 @@ export class ClusterVersionRaiser {
     this.#clusterVersions = node.cluster.clusterVersions
     calls.on('cluster-version-request', FROM_MEMBERS, ({ promise }, from) => this.#request(from, promise))
     calls.on('cluster-version-reply', FROM_MEMBERS, (reply, from) => this.#reply(from, reply))
-  }
-
-  get nextDeadlineMs(): number {
-    return this.#checkAtMs
+    node.timers.poll((nowMs) => {
+      if (this.#timer.dueMs === Infinity && this.#raisableMap !== undefined) this.#timer.start(nowMs)
+    })
+    this.#timer = node.timers.add('raise the cluster version', (nowMs) => {
+      const map = this.#raisableMap
+      if (map === undefined) return this.#responses.clear()
+      this.#timer.start(nowMs + CHECK_EVERY_MS)
+      this.#check(map, clusterVersionOf(map) + 1)
+    })
   }
 
   /**
@@ -64,21 +71,13 @@ export class ClusterVersionRaiser {
 
   #reply(from: PeerId, reply: ClusterVersionReply): void {
     const member = this.#node.cluster.memberOf(from)
-    if (member !== undefined && this.#checkAtMs !== Infinity)
+    if (member !== undefined && this.#timer.dueMs !== Infinity)
       this.#responses.set(from, { ...reply, generation: this.#node.health.generationOf(member) })
   }
 
-  tick(nowMs: number): void {
+  get #raisableMap(): ClusterMap | undefined {
     const { cluster, replicas } = this.#node
-    const map =
-      clusterVersionOf(cluster.map) < this.#clusterVersions.allowed ? replicas.system.coordinatorMap : undefined
-    if (map === undefined) {
-      if (this.#checkAtMs !== Infinity) this.#responses.clear()
-      this.#checkAtMs = Infinity
-    } else if (this.#checkAtMs === Infinity || nowMs >= this.#checkAtMs) {
-      this.#checkAtMs = nowMs + CHECK_EVERY_MS
-      this.#check(map, clusterVersionOf(map) + 1)
-    }
+    return clusterVersionOf(cluster.map) < this.#clusterVersions.allowed ? replicas.system.coordinatorMap : undefined
   }
 
   #check(map: ClusterMap, clusterVersion: number): void {

@@ -21,6 +21,7 @@ import { MAP_MEMBER_COUNT_MAX, PLACED_BY_FILE, SYSTEM_VOTER_COUNT_MAX } from '..
 import type { ClusterMap, GroupPlacement, MapCommand, PlanView } from '../../../../protocols/cluster/index.ts'
 import { AvailabilityTracker } from '../../cluster/index.ts'
 import type { ControlContext } from '../context.ts'
+import type { Timer } from '../../timers.ts'
 import { AutoSplitPlanner } from './auto-split-planner.ts'
 import { AvoidedMembers } from './avoided-members.ts'
 import { MapChangeValidator } from './map-change-validator.ts'
@@ -105,7 +106,8 @@ export class Coordinator {
   /** The time at which this node, while not the coordinator, last recorded which members are absent. */
   #trackedMs = -Infinity
   #nowMs = -Infinity
-  #checkAtMs = 0
+  /** Runs while this node is the coordinator. */
+  readonly #timer: Timer
   #checkedMs = 0
   /** The last result of `countUnderReplicated`, when it was computed, and for which map. */
   #missing: { readonly map: ClusterMap; readonly atMs: number; readonly count: number } | undefined
@@ -126,10 +128,15 @@ export class Coordinator {
       { ...facts, validator: this.validator, placement: this.#placer },
       planStallMsMax
     )
-  }
-
-  get nextDeadlineMs(): number {
-    return this.#isCoordinating ? this.#checkAtMs : Infinity
+    let seenMap: ClusterMap | undefined
+    node.timers.poll((nowMs) => {
+      const { map } = node.cluster
+      if (map !== undefined && map !== seenMap) this.reports.forgetMerged(map)
+      seenMap = map
+      this.#nowMs = nowMs
+      if (!this.#isCoordinating) this.#check(nowMs)
+    })
+    this.#timer = node.timers.add('coordinate', (nowMs) => this.#check(nowMs))
   }
 
   /**
@@ -142,14 +149,14 @@ export class Coordinator {
       if (!this.reports.take(placement, master, this.#nowMs)) continue
       // Run the coordinator's next check at once: a partition that is sealed for a merge serves no requests until the
       // merge is decided.
-      if (placement.slice?.seal !== undefined) this.#checkAtMs = 0
+      if (placement.slice?.seal !== undefined) this.#checkBy(0)
       this.avoided.report(placement, master, this.#isCoordinating, this.#nowMs)
     }
     this.#checkBy(this.#checkedMs + CHECK_EVERY_MS)
   }
 
   #checkBy(atMs: number): void {
-    if (atMs < this.#checkAtMs) this.#checkAtMs = atMs
+    if (this.#isCoordinating) this.#timer.startBy(atMs)
   }
 
   /**
@@ -161,9 +168,8 @@ export class Coordinator {
     this.#checkBy(map !== undefined && runningPlan(map) !== undefined ? 0 : this.#checkedMs + CHECK_EVERY_MS)
   }
 
-  tick(nowMs: number): void {
+  #check(nowMs: number): void {
     this.#nowMs = nowMs
-    if (nowMs < this.#checkAtMs) return
     const map = this.#node.replicas.system.coordinatorMap
     this.#isCoordinating = map !== undefined
     if (map === undefined) {
@@ -176,17 +182,11 @@ export class Coordinator {
     }
     if (this.#node.health.isOwnDiskHanging) this.availability.pause()
     else this.availability.watch(this.#members, nowMs)
-    if (this.#node.replicas.system.isMapChanging) {
-      this.#checkAtMs = nowMs + RECHECK_MS
-      return
-    }
+    if (this.#node.replicas.system.isMapChanging) return this.#timer.start(nowMs + RECHECK_MS)
     const commands = this.#nextCommands(map, nowMs)
     this.#checkedMs = nowMs
-    this.#checkAtMs =
-      nowMs +
-      (commands.length > 0 || runningPlan(map) !== undefined || this.#leaving.count > 0
-        ? CHECK_EVERY_MS
-        : CHECK_AT_REST_EVERY_MS)
+    const isAtWork = commands.length > 0 || runningPlan(map) !== undefined || this.#leaving.count > 0
+    this.#timer.start(nowMs + (isAtWork ? CHECK_EVERY_MS : CHECK_AT_REST_EVERY_MS))
     for (const command of commands)
       if (command.kind !== 'remove' || this.#mayRemove(map, command.member))
         this.#node.replicas.system.proposeMap(command)

@@ -12,6 +12,7 @@ import {
 import type { ClusterMap, MapCommand, SettingRequest } from '../../../../protocols/cluster/index.ts'
 import type { RpcReply, RpcRequest } from '../../cluster/index.ts'
 import type { ControlContext } from '../context.ts'
+import type { Timer } from '../../timers.ts'
 import type { Coordinator } from './coordinator.ts'
 
 /** How often to check whether the proposed decision on a request to change a cluster setting is committed, in ms. */
@@ -36,28 +37,24 @@ export type SettingsResponse = RpcReply<'settings'>
 export class SettingsService {
   readonly #node: ControlContext
   readonly #coordinator: Coordinator
+  readonly #timer: Timer
   /**
    * The decision to accept or reject a change of a cluster setting, while it is proposed to the Raft log but not yet
    * committed. The requesting node gets its response after the commit.
    */
   #proposed: { readonly rejection: string; readonly callback: (response: SettingsResponse) => void } | undefined
-  #nowMs = 0
 
   constructor(node: ControlContext, coordinator: Coordinator) {
     this.#node = node
     this.#coordinator = coordinator
+    this.#timer = node.timers.add('await a change of the settings', (nowMs) => this.#respond(nowMs))
   }
 
-  get nextDeadlineMs(): number {
-    return this.#proposed === undefined ? Infinity : this.#nowMs + RECHECK_MS
-  }
-
-  tick(nowMs: number): void {
-    this.#nowMs = nowMs
+  #respond(nowMs: number): void {
     const proposed = this.#proposed
     if (proposed === undefined) return
     const { coordinatorMap: map, isMapChanging } = this.#node.replicas.system
-    if (map !== undefined && isMapChanging) return
+    if (map !== undefined && isMapChanging) return this.#timer.start(nowMs, nowMs + RECHECK_MS)
     this.#proposed = undefined
     if (map !== undefined) proposed.callback(responseOf(map, proposed.rejection))
   }
@@ -95,6 +92,7 @@ export class SettingsService {
     if (!replicas.system.proposeMap(complete, requests)) return
     logReplaced(this.#node.log, map, requests)
     this.#proposed = { rejection, callback }
+    this.#timer.start(nowMs)
   }
 }
 

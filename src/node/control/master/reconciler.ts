@@ -18,6 +18,7 @@ import { encodeSliceCommand } from '../../../../protocols/kv/index.ts'
 import type { LoggedConfiguration } from '../../../../protocols/replication/index.ts'
 import type { ControlContext } from '../context.ts'
 import type { AppliedPosition, Replica } from '../../partitions/index.ts'
+import type { Timer } from '../../timers.ts'
 import { nextStep } from './replica-steps.ts'
 import { listenersOf } from './placement-reporter.ts'
 import type { PlacementReporter } from './placement-reporter.ts'
@@ -115,12 +116,9 @@ export class PlacementReconciler {
   readonly #unusableTimes = new Map<PartitionId, { atMs: number; counters: Map<MemberId, LeakyCounter> }>()
   /** The members to which partitions' masters send their reports on where the replicas are. */
   #listeners: readonly MemberId[] = []
-  #checkAtMs = 0
+  readonly #timer: Timer
   /** The cluster map as it was when the reconciler last ran. */
   #map: ClusterMap | undefined
-  /** The `activity` argument of the last call of `tick`: a counter that rises whenever a replica is given work. */
-  #activity = 0
-  #checkedMs = 0
   /**
    * Whether a change of the number of partitions, or a member's leave, is in progress and needs reports from every
    * master.
@@ -134,15 +132,26 @@ export class PlacementReconciler {
     this.#removals = removals
     this.#silenceMsMax = electionTimeoutMsMin
     this.#replaceAfterMs = replaceAfterMs
+    const { cluster, replicas, timers } = node
+    let seen = { map: cluster.map, activity: 0 }
+    timers.poll(() => {
+      const { map } = cluster
+      const { activity } = replicas.schedule
+      if (map !== seen.map) this.checkSoon()
+      else if (activity !== seen.activity) this.#timer.throttle(CHECK_EVERY_MS)
+      else return
+      seen = { map, activity }
+    })
+    this.#timer = timers.add('reconcile replicas', (nowMs) => {
+      const { map, selfMember } = cluster
+      if (map !== undefined && selfMember !== undefined) this.check(replicas.all, map, selfMember, nowMs)
+    })
+    this.checkSoon()
   }
 
-  get nextDeadlineMs(): number {
-    return this.#checkAtMs
-  }
-
-  /** Makes the next `tick` check all replicas. */
+  /** Has all replicas checked at once. */
   checkSoon(): void {
-    this.#checkBy(0)
+    this.#timer.startBy(0)
   }
 
   /**
@@ -152,23 +161,16 @@ export class PlacementReconciler {
   onMemberConnected(member: MemberId): void {
     if (!this.#listeners.includes(member)) return
     for (const progress of this.#progress.values()) progress.reportedMs = -Infinity
-    this.#checkBy(0)
+    this.#timer.startBy(0)
   }
 
-  /**
-   * @param replicas all replicas of this node
-   * @param activity a number that changes whenever a replica is given something to do
-   */
-  tick(replicas: readonly Replica[], activity: number, map: ClusterMap, self: MemberId, nowMs: number): void {
-    if (activity !== this.#activity) this.#checkBy(this.#checkedMs + CHECK_EVERY_MS)
-    this.#activity = activity
-    if (nowMs < this.#checkAtMs && map === this.#map) return
+  /** @param replicas all replicas of this node */
+  check(replicas: readonly Replica[], map: ClusterMap, self: MemberId, nowMs: number): void {
     if (map !== this.#map) this.#forgetMerged(map)
     this.#map = map
-    this.#checkedMs = nowMs
     this.#areReportsAwaited = runningPlan(map) !== undefined || map.members.some(({ leaving }) => leaving)
-    this.#checkAtMs = nowMs + CHECK_AT_REST_EVERY_MS
-    if (this.#areReportsAwaited) this.#checkBy(nowMs + STEP_EVERY_MS)
+    this.#timer.start(nowMs + CHECK_AT_REST_EVERY_MS)
+    if (this.#areReportsAwaited) this.#timer.startBy(nowMs + STEP_EVERY_MS)
     const listeners = listenersOf(map)
     if (!isSameList(this.#listeners, listeners)) {
       // The set of members to which this master reports its partitions' state has changed, so send all reports again.
@@ -191,12 +193,12 @@ export class PlacementReconciler {
       this.#removals.follow(replica, desired)
       const isDesired = desired.includes(self) || replica.isMaster
       if (!isDesired || replica.isDamaged) {
-        this.#checkBy(nowMs + STEP_EVERY_MS)
+        this.#timer.startBy(nowMs + STEP_EVERY_MS)
         this.#retireIfRemoved(replica, desired, isDesired, nowMs)
         continue
       }
       if (!isLeading) {
-        if (replica.isMaster) this.#checkBy(nowMs + STEP_EVERY_MS)
+        if (replica.isMaster) this.#timer.startBy(nowMs + STEP_EVERY_MS)
         continue
       }
       const report = this.#reconcile(replica, map, desired, self, nowMs)
@@ -211,10 +213,6 @@ export class PlacementReconciler {
       for (const partition of known.keys())
         if (partition !== SYSTEM_PARTITION && isMergedAway(map, partition)) known.delete(partition)
     }
-  }
-
-  #checkBy(atMs: number): void {
-    if (atMs < this.#checkAtMs) this.#checkAtMs = atMs
   }
 
   /**
@@ -233,7 +231,7 @@ export class PlacementReconciler {
       group: { configuration, term, fullMembers: full },
       machine: { slice, sliceVersion }
     } = replica
-    if (slice !== undefined && slice.sealed !== undefined) this.#checkBy(nowMs + SHORT_STEP_EVERY_MS)
+    if (slice !== undefined && slice.sealed !== undefined) this.#timer.startBy(nowMs + SHORT_STEP_EVERY_MS)
     const seal =
       slice === undefined || slice.sealed === undefined ? undefined : this.#sealed(replica, slice.sealed, nowMs)
     const known = this.#progress.get(partition)
@@ -272,7 +270,8 @@ export class PlacementReconciler {
     const isSettled = isCommitted && this.#step(replica, map, desired, self, nowMs)
     // Schedule the next step of the membership change. It comes sooner while the number of voters is even, because the
     // group then tolerates failures less well.
-    if (!isSettled) this.#checkBy(nowMs + (configuration.voters.length % 2 === 0 ? SHORT_STEP_EVERY_MS : STEP_EVERY_MS))
+    if (!isSettled)
+      this.#timer.startBy(nowMs + (configuration.voters.length % 2 === 0 ? SHORT_STEP_EVERY_MS : STEP_EVERY_MS))
     if (!isCommitted || !isDue) return undefined
     const latestRoles = this.#currentRoles(replica, map, desired, nowMs)
     // Report a change of the voters to the coordinator only once it is committed, because the coordinator uses these
@@ -305,7 +304,7 @@ export class PlacementReconciler {
       (follower) =>
         isStateless(follower) || (nowMs - follower.silentSinceMs >= silenceMs / 2 && this.#isAlive(follower.member))
     )
-    if (unresponsive.length > 0) this.#checkBy(nowMs + CHECK_EVERY_MS)
+    if (unresponsive.length > 0) this.#timer.startBy(nowMs + CHECK_EVERY_MS)
     return unresponsive
       .filter((follower) => isStateless(follower) || nowMs - follower.silentSinceMs >= silenceMs)
       .map(({ member }) => member)
@@ -332,7 +331,7 @@ export class PlacementReconciler {
     const live = lacking.filter(
       ({ member, silentSinceMs }) => nowMs - silentSinceMs < silenceMs || this.#isAlive(member)
     )
-    if (live.length > 0) this.#checkBy(nowMs + CHECK_EVERY_MS)
+    if (live.length > 0) this.#timer.startBy(nowMs + CHECK_EVERY_MS)
     const lackedBefore = ({ member, repliedMs }: (typeof followers)[number]): boolean =>
       repliedMs > -Infinity && known.includes(member) // a new master does not know what an absent learner has
     return lacking
@@ -372,7 +371,7 @@ export class PlacementReconciler {
     }
     if (counters.size === 0) this.#unusableTimes.delete(partition)
     else this.#unusableTimes.set(partition, { atMs: nowMs, counters })
-    this.#checkBy(nowMs + CHECK_EVERY_MS)
+    this.#timer.startBy(nowMs + CHECK_EVERY_MS)
     return [...counters].filter(([, { ms }]) => ms >= this.#replaceAfterMs).map(([member]) => member)
   }
 

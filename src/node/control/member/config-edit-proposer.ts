@@ -16,6 +16,7 @@ import { NO_FILE } from '../../partitions/index.ts'
 import { droppedOutcome, editOutcome } from './edit-outcome.ts'
 import type { EditOutcome } from './edit-outcome.ts'
 import type { SettingsResponse } from '../coordinator/settings-service.ts'
+import type { Timer } from '../../timers.ts'
 
 /** Milliseconds to wait for the coordinator's response. */
 const RESPONSE_TIMEOUT_MS = 10_000
@@ -69,7 +70,7 @@ export class ConfigEditProposer {
    */
   #aborted: { readonly epoch: number; readonly sinceMs: number } | undefined
   #isSilenceLogged = false
-  #checkAtMs: number
+  readonly #timer: Timer
 
   /**
    * Loads from the node's disk the edits of its configuration file that the cluster has not applied or rejected yet.
@@ -84,7 +85,12 @@ export class ConfigEditProposer {
     this.#edits = file === undefined ? [] : (node.boot.node.edits ?? [])
     const { memberId, isJoining } = node.boot.node
     this.#isFirstFile = file !== undefined && (memberId === undefined || isJoining)
-    this.#checkAtMs = this.#edits.length === 0 ? Infinity : node.turn.nowMs
+    node.timers.poll((nowMs) => {
+      if (file !== undefined && this.#isFirstFile)
+        this.#compareFirstFile(fileShapeOf(file.partitionCount, file.placement), nowMs)
+    })
+    this.#timer = node.timers.add('propose edits of the file', (nowMs) => this.#propose(nowMs))
+    if (this.#edits.length > 0) this.#timer.start(node.turn.nowMs)
     if (file !== undefined) this.#reportName(clusterName)
   }
 
@@ -99,10 +105,6 @@ export class ConfigEditProposer {
     this.#node.log.warn(MESSAGES.dropped, { setting: 'name', value, outcome: 'dropped', detail })
   }
 
-  get nextDeadlineMs(): number {
-    return this.#checkAtMs
-  }
-
   /**
    * Why the cluster does not apply an edit of this node's configuration file, as text for operators. Undefined if the
    * cluster applies the edits, or if the coordinator has not responded yet.
@@ -115,23 +117,21 @@ export class ConfigEditProposer {
     )?.[1].detail
   }
 
-  tick(nowMs: number): void {
+  #propose(nowMs: number): void {
     const file = this.#file
     if (file === undefined) return
-    if (this.#isFirstFile) this.#compareFirstFile(fileShapeOf(file.partitionCount, file.placement), nowMs)
-    if (nowMs < this.#checkAtMs) return
-    this.#checkAtMs = this.#edits.length === 0 ? Infinity : nowMs + CHECK_EVERY_MS
+    if (this.#edits.length > 0) this.#timer.start(nowMs + CHECK_EVERY_MS)
     const { map, selfMember } = this.#node.cluster
     if (selfMember === undefined || map === undefined || map.epoch < this.#respondedEpoch) return
     if (this.#edits.every(({ before }) => before.length === 0) && !this.#isRetryDue(map, file.values, nowMs)) return
-    this.#checkAtMs = Infinity
+    this.#timer.stop()
     this.#requestedMs = nowMs
     this.#rpc.request(
       { file: { partitionCount: file.partitionCount, placement: file.placement, edits: this.#edits } },
       RESPONSE_TIMEOUT_MS,
       nowMs,
       (response) => {
-        this.#checkAtMs = nowMs + CHECK_EVERY_MS
+        this.#timer.start(nowMs + CHECK_EVERY_MS)
         if (response !== undefined) this.#onResponse(response, file.values)
         else if (!this.#isSilenceLogged)
           this.#node.log.warn('an edit of the configuration file has no response yet, and is proposed again', {
@@ -159,7 +159,7 @@ export class ConfigEditProposer {
         const value = values[setting]
         if (verdict === 'edited') {
           this.#keep([...this.#edits, { setting, before: [NO_FILE] }])
-          this.#checkAtMs = nowMs
+          this.#timer.start(nowMs)
         } else {
           const { detail } = droppedOutcome(response.requests, setting, value, verdict.reason)
           log.warn("this new node's configuration file differs from the cluster", { setting, value, detail })

@@ -4,6 +4,7 @@ import type { CoordinatorRpc, MemberHealth, RpcReply, RpcRequest } from '../../c
 import { FEW_MEMBERS_MAX } from '../../cluster/index.ts'
 import type { ControlContext } from '../context.ts'
 import { hasPredecessor } from '../coordinator/replacements.ts'
+import type { Timer } from '../../timers.ts'
 import { UNTAGGED_COUNT_MIN } from './untagged-writes.ts'
 import type { RecentWriteCounter } from './untagged-writes.ts'
 
@@ -43,14 +44,14 @@ export class CoordinatorPoller {
   readonly #node: ControlContext
   readonly #rpc: CoordinatorRpc<'plan'>
   readonly #writes: RecentWriteCounter
+  readonly #refreshTimer: Timer
+  readonly #joinTimer: Timer
+  readonly #reportTimer: Timer
+  #isJoinInFlight = false
+  #mustReport = false
   #last: { readonly reply: Reply; readonly atMs: number } | undefined
-  #isWanted = false
-  #refreshAtMs = -Infinity
-  /** Infinity while a new node's request is in flight. */
-  #joinAtMs = 0
   /** Until when this node counts as new, after it has become ready. */
   #newUntilMs = -Infinity
-  #reportAtMs = Infinity
   /** When this node last saw that no split was pending. An older reply tells of an earlier split. */
   #noSplitMs = -Infinity
   #map: ClusterMap | undefined
@@ -60,11 +61,20 @@ export class CoordinatorPoller {
     this.#node = node
     this.#rpc = rpc
     this.#writes = writes
+    const { timers, cluster } = node
+    timers.poll((nowMs) => {
+      this.#followWrites(nowMs)
+      if (cluster.record.now.isJoining && !this.#isJoinInFlight && this.#joinTimer.dueMs === Infinity)
+        this.#joinTimer.start(nowMs)
+    })
+    this.#reportTimer = timers.add('report writes', (nowMs) => this.#reportWrites(nowMs))
+    this.#joinTimer = timers.add('ask whether this node is ready', (nowMs) => this.#join(nowMs))
+    this.#refreshTimer = timers.add('poll the coordinator', (nowMs) => this.#request({}, nowMs))
   }
 
   /** The last reply, or undefined if there is none or it has expired. Requests a newer one if that is due. */
   read(nowMs: number): Reply | undefined {
-    if (nowMs >= this.#refreshAtMs) this.#isWanted = true
+    if (nowMs >= this.#refreshTimer.firedMs + REFRESH_EVERY_MS) this.#refreshTimer.start(nowMs)
     return this.#last !== undefined && nowMs < this.#last.atMs + VALID_MS ? this.#last.reply : undefined
   }
 
@@ -74,23 +84,6 @@ export class CoordinatorPoller {
     const { reply, atMs } = this.#last
     if (reply.isSplitPostponed === true) return 'postponed'
     return reply.splitInMs === undefined ? undefined : Math.max(0, Math.round(atMs + reply.splitInMs - nowMs))
-  }
-
-  get nextDeadlineMs(): number {
-    return Math.min(this.#reportAtMs, this.#joinDueMs, this.#isWanted ? this.#refreshAtMs : Infinity)
-  }
-
-  get #joinDueMs(): number {
-    return this.#node.cluster.record.now.isJoining || this.#joinAtMs < this.#newUntilMs ? this.#joinAtMs : Infinity
-  }
-
-  tick(nowMs: number): void {
-    this.#reportWrites(nowMs)
-    if (nowMs >= this.#joinDueMs) this.#join(nowMs)
-    if (!this.#isWanted || nowMs < this.#refreshAtMs) return
-    this.#isWanted = false
-    this.#refreshAtMs = nowMs + REFRESH_EVERY_MS
-    this.#request({}, nowMs)
   }
 
   #request(fields: Partial<RpcRequest<'plan'>>, nowMs: number, callback?: (reply: Reply | undefined) => void): void {
@@ -111,11 +104,14 @@ export class CoordinatorPoller {
     const { cluster, replicas, options, turn } = this.#node
     const extraCount = Math.max(0, (cluster.memberCount ?? 0) - FEW_MEMBERS_MAX)
     const nextMs = nowMs + Math.min(JOIN_EVERY_MS.max, JOIN_EVERY_MS.min + extraCount * MS_PER_MEMBER)
-    this.#joinAtMs = nextMs
-    if (!cluster.record.now.isJoining && !hasPredecessor(this.#node, nowMs)) return
-    this.#joinAtMs = Infinity
+    if (!cluster.record.now.isJoining) {
+      if (nowMs >= this.#newUntilMs) return
+      if (!hasPredecessor(this.#node, nowMs)) return this.#joinTimer.start(nextMs)
+    }
+    this.#isJoinInFlight = true
     this.#request({ isJoining: true }, nowMs, (reply) => {
-      this.#joinAtMs = nextMs
+      this.#isJoinInFlight = false
+      this.#joinTimer.start(nextMs)
       if (reply === undefined || !cluster.record.now.isJoining) return
       this.underReplicatedCount = reply.underReplicatedCount ?? 0
       if (this.underReplicatedCount > 0 || !replicas.all.every(({ serves }) => serves)) return
@@ -126,8 +122,8 @@ export class CoordinatorPoller {
   }
 
   /** Reports this node's recent writes while a split is pending, or an operator would have to be warned of one. */
-  #reportWrites(nowMs: number): void {
-    const { cluster, health, commit, replicas } = this.#node
+  #followWrites(nowMs: number): void {
+    const { cluster } = this.#node
     const { map } = cluster
     if (map === undefined) return
     if (map !== this.#map) this.#maySplit = autoSplitTarget(map, map.members.length) !== undefined
@@ -135,17 +131,22 @@ export class CoordinatorPoller {
     this.#writes.sample(nowMs)
     const { count, untaggedCount } = this.#writes
     const isInMap = cluster.selfMember !== undefined
-    const mustReport =
+    this.#mustReport =
       cluster.isSinglePartition && (untaggedCount >= UNTAGGED_COUNT_MIN || (!isInMap && this.#maySplit && count >= 1))
-    if (!mustReport && !(isInMap && this.#maySplit)) this.#reportAtMs = Infinity
-    else if (this.#reportAtMs === Infinity) this.#reportAtMs = nowMs
+    if (!this.#mustReport && !(isInMap && this.#maySplit)) this.#reportTimer.stop()
+    else if (this.#reportTimer.dueMs === Infinity) this.#reportTimer.start(nowMs)
     if (!this.#maySplit) this.#noSplitMs = nowMs
-    if (nowMs < this.#reportAtMs) return
-    const leastMs = isInMap ? SPLIT_EVERY_MS.min : SPLIT_EVERY_MS.withoutReplicas
-    this.#reportAtMs = nowMs + Math.max(leastMs, MS_PER_MEMBER * map.members.length)
+  }
+
+  #reportWrites(nowMs: number): void {
+    const { cluster, health, commit, replicas } = this.#node
+    const map = this.#map!
+    const { count, untaggedCount } = this.#writes
+    const leastMs = cluster.selfMember === undefined ? SPLIT_EVERY_MS.withoutReplicas : SPLIT_EVERY_MS.min
+    this.#reportTimer.start(nowMs + Math.max(leastMs, MS_PER_MEMBER * map.members.length))
     const isDiskFilling = replicas.all.some(({ machine }) => (machine.slice?.sizeBytes ?? 0) > commit.freeBytes)
     const writes = { count: Math.round(count), untaggedCount: Math.round(untaggedCount), isDiskFilling }
-    if (!mustReport && pendingSplitCount(map, health) === undefined) this.#noSplitMs = nowMs
+    if (!this.#mustReport && pendingSplitCount(map, health) === undefined) this.#noSplitMs = nowMs
     else
       this.#request({ writes }, nowMs, (reply) => {
         if (reply === undefined) this.#noSplitMs = nowMs // without a coordinator, no split is due

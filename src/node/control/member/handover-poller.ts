@@ -2,6 +2,7 @@ import { SYSTEM_PARTITION } from '../../../base/index.ts'
 import { partitionById } from '../../../core/cluster-map/index.ts'
 import type { CoordinatorRpc, RpcReply } from '../../cluster/index.ts'
 import type { ControlContext } from '../context.ts'
+import type { Timer } from '../../timers.ts'
 
 /** The interval between requests in ms, while the node waits for a handover and otherwise. */
 const REQUEST_EVERY_MS = { waiting: 100, other: 500 } as const
@@ -17,12 +18,17 @@ export class HandoverPoller {
   readonly #rpc: CoordinatorRpc<'stop'>
   /** When the grace period ends. Infinity until the first request. */
   #deadlineMs = Infinity
-  #requestAtMs = 0
+  readonly #timer: Timer
+  #isRequesting = false
   #response: RpcReply<'stop'> | undefined
 
   constructor(node: ControlContext, rpc: CoordinatorRpc<'stop'>) {
     this.#node = node
     this.#rpc = rpc
+    node.timers.poll((nowMs) => {
+      if (this.#isActive && !this.#isRequesting && this.#timer.dueMs === Infinity) this.#timer.start(nowMs)
+    })
+    this.#timer = node.timers.add('ask for a handover', (nowMs) => this.#request(nowMs))
   }
 
   /** Whether this node should delay its stop, because a handover is in progress or may be needed. */
@@ -37,21 +43,18 @@ export class HandoverPoller {
     return turn.isDraining && cluster.selfMember !== undefined && cluster.isRecognised && cluster.memberCount !== 1
   }
 
-  get nextDeadlineMs(): number {
-    return this.#isActive ? this.#requestAtMs : Infinity
-  }
-
-  tick(nowMs: number): void {
-    if (!this.#isActive || nowMs < this.#requestAtMs) return
+  #request(nowMs: number): void {
+    if (!this.#isActive) return
     const { boot, options, log, turn } = this.#node
     this.#deadlineMs = Math.min(this.#deadlineMs, nowMs + options.tuning.stopGraceMs)
-    this.#requestAtMs = Infinity
+    this.#isRequesting = true
     this.#rpc.request({ generation: boot.generation }, RESPONSE_TIMEOUT_MS, nowMs, (response) => {
       // Logged now, because the platform may kill the process before the grace period ends.
       if (response?.shouldWait === true && this.#response?.shouldWait !== true)
         log.info('stopping: waiting for a handover, because a quorum depends on this node', this.#describe(response))
       this.#response = response ?? this.#response
-      this.#requestAtMs = turn.nowMs + REQUEST_EVERY_MS[this.#response?.shouldWait === true ? 'waiting' : 'other']
+      this.#isRequesting = false
+      this.#timer.start(turn.nowMs + REQUEST_EVERY_MS[this.#response?.shouldWait === true ? 'waiting' : 'other'])
     })
   }
 

@@ -2,6 +2,7 @@ import type { Logger } from '../../../base/index.ts'
 import type { MapMember } from '../../../../protocols/cluster/index.ts'
 import type { MemberHealth } from '../../cluster/index.ts'
 import type { SystemPartition } from '../../partitions/index.ts'
+import type { ControlContext } from '../context.ts'
 import type { Coordinator } from '../coordinator/coordinator.ts'
 
 /** Milliseconds between two checks for requests to leave the cluster that have to be cancelled. */
@@ -21,26 +22,22 @@ const SETTLE_MS = 2000
  *   the replicas to this member.
  */
 export class LeaveCanceller {
-  /** It needs no turns of its own: `Coordinator` requests them while a member is leaving. */
-  readonly nextDeadlineMs = Infinity
   readonly #system: SystemPartition
   readonly #health: MemberHealth
   readonly #coordinator: Coordinator
   readonly #log: Logger
   /** The time at which this node became the coordinator, or undefined if it is not the coordinator. */
   #sinceMs: number | undefined
-  #checkAtMs = 0
 
-  constructor(system: SystemPartition, health: MemberHealth, coordinator: Coordinator, log: Logger) {
-    this.#system = system
+  constructor({ replicas, health, log, timers }: ControlContext, coordinator: Coordinator) {
+    this.#system = replicas.system
     this.#health = health
     this.#coordinator = coordinator
     this.#log = log
+    timers.every('cancel leaves', CHECK_EVERY_MS, (nowMs) => this.#check(nowMs))
   }
 
-  tick(nowMs: number): void {
-    if (nowMs < this.#checkAtMs) return
-    this.#checkAtMs = nowMs + CHECK_EVERY_MS
+  #check(nowMs: number): void {
     const map = this.#system.coordinatorMap
     if (map === undefined) {
       this.#sinceMs = undefined

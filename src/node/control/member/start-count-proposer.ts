@@ -2,6 +2,7 @@ import { describeRequest, followedRequest } from '../../../core/cluster-map/inde
 import type { CoordinatorRpc } from '../../cluster/index.ts'
 import type { ControlContext } from '../context.ts'
 import type { SettingsResponse } from '../coordinator/settings-service.ts'
+import type { Timer } from '../../timers.ts'
 
 /** The interval between two proposals, and the timeout of each, in ms. */
 const RETRY_MS = 10_000
@@ -13,10 +14,7 @@ const RETRY_MS = 10_000
  */
 export class StartCountProposer {
   readonly #node: ControlContext
-  readonly #rpc: CoordinatorRpc<'settings'>
-  /** The number of partitions that this node was started with. Undefined if it need not be proposed any more. */
-  #count: number | undefined
-  #requestAtMs = 0
+  readonly #timer: Timer
   #loggedRejection = ''
 
   constructor(node: ControlContext, rpc: CoordinatorRpc<'settings'>) {
@@ -24,24 +22,18 @@ export class StartCountProposer {
     // An edit of the file is proposed by `ConfigEditProposer`.
     const isEdited = node.boot.node.edits?.some(({ setting }) => setting === 'partitions') === true
     this.#node = node
-    this.#rpc = rpc
-    this.#count = typeof partitions === 'number' && !isEdited ? partitions : undefined
-  }
-
-  get nextDeadlineMs(): number {
-    return this.#count === undefined || this.#node.cluster.selfMember === undefined ? Infinity : this.#requestAtMs
-  }
-
-  tick(nowMs: number): void {
-    const count = this.#count
-    if (count === undefined || nowMs < this.nextDeadlineMs) return
-    if (this.#node.cluster.map?.hasAutoPartitions !== true) {
-      this.#count = undefined
-      return
-    }
-    this.#requestAtMs = nowMs + RETRY_MS
-    this.#rpc.request({ file: undefined, startPartitionCount: count }, RETRY_MS, nowMs, (response) => {
-      if (response !== undefined) this.#onResponse(response, count)
+    let isWaiting = typeof partitions === 'number' && !isEdited
+    node.timers.poll((nowMs) => {
+      if (!isWaiting || node.cluster.selfMember === undefined) return
+      isWaiting = false
+      this.#timer.start(nowMs)
+    })
+    this.#timer = node.timers.add('propose the number of partitions', (nowMs) => {
+      if (typeof partitions !== 'number' || node.cluster.map?.hasAutoPartitions !== true) return
+      this.#timer.start(nowMs + RETRY_MS)
+      rpc.request({ file: undefined, startPartitionCount: partitions }, RETRY_MS, nowMs, (response) => {
+        if (response !== undefined) this.#onResponse(response, partitions)
+      })
     })
   }
 
@@ -53,7 +45,7 @@ export class StartCountProposer {
       this.#loggedRejection = rejection
       return
     }
-    this.#count = undefined
+    this.#timer.stop()
     const followed = followedRequest(requests, 'partitions')
     if (followed === undefined || followed.value === `nodes: ${partitions}`) return
     log.warn('the cluster does not follow the number of partitions that this node was started with', {

@@ -8,7 +8,6 @@ import type { Exchange } from '../exchange.ts'
 import { readJsonHeaders, withoutCluster } from '../response/reply.ts'
 import { jsonBytes } from '../response/to-json.ts'
 
-
 const mapChangesSchema = s.namedObject(
   'MapChanges',
   {
