@@ -376,6 +376,12 @@ const ROWS = [
     percent: 75
   },
   {
+    name: 'production',
+    help: 'a machine without power closes no connection, and nodes have a value cache unless another profile sizes it',
+    decorate: (_seed, base) => ({ ...base, isProduction: true }),
+    percent: 20
+  },
+  {
     name: 'segments',
     help: 'nodes run the production log in tiny segments, and some values are long; also with --scenario',
     decorate: onSegments,

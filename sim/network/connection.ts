@@ -5,11 +5,7 @@ import type { ChannelQueue, Queued } from './channel-queue.ts'
 import { InFlightFrameQueue } from './in-flight.ts'
 import type { LinkEnd } from './in-flight.ts'
 import type { VirtualLink } from './link.ts'
-
-/**
- * How long Linux retransmits without an acknowledgement before it drops a connection (`tcp_retries2`), in virtual µs.
- */
-export const TCP_TIMEOUT_US = 924_600_000
+import { TCP_TIMEOUT_US } from './link-options.ts'
 
 export interface WaitingFrame extends Queued {
   readonly channel: ChannelName
@@ -188,6 +184,11 @@ export class ConnectionEnd implements LinkEnd {
     if (!this.isOpen) return
     this.#shut()
     this.#tellOther('closed')
+  }
+
+  /** To be called when the machine at this end has lost power. The other side is told nothing. */
+  vanish(): void {
+    if (this.isOpen) this.#shut()
   }
 
   /** Breaks the connection for both sides. Frames in flight are lost. */

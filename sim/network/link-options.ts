@@ -1,4 +1,9 @@
 /**
+ * How long Linux retransmits without an acknowledgement before it drops a connection (`tcp_retries2`), in virtual µs.
+ */
+export const TCP_TIMEOUT_US = 924_600_000
+
+/**
  * The behaviour of one direction of a link. Times are integer microseconds; `…OneIn: n` means one frame in n, and 0
  * means none.
  */
@@ -56,3 +61,6 @@ export const calmLink: LinkOptions = {
   bandwidth: 0,
   cutNoticedUs: 3_000_000
 }
+
+/** A real network does not report a cut: a node has to find out by itself that a connection is dead. */
+export const productionLink: LinkOptions = { ...calmLink, cutNoticedUs: TCP_TIMEOUT_US }

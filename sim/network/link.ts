@@ -15,6 +15,8 @@ import type { Chunk } from './stream-scheduler.ts'
 export interface LinkHost {
   readonly events: EventQueue
   readonly limits: ChannelLimits
+  /** Whether the machine at an address has no power, so that it does not even reset connections. */
+  isPoweredOff(address: string): boolean
   /** Whether a test wants this frame to be lost. */
   isLost(from: PeerId, to: PeerId, channel: ChannelName): boolean
   /**
@@ -253,7 +255,9 @@ export class VirtualLink {
     } else if (!end.other.isOpen) {
       const back = end.other.link
       end.noticeIn(
-        back.isCut ? this.#options.cutNoticedUs : this.controlDelayUs() + back.controlDelayUs(),
+        back.isCut || this.#host.isPoweredOff(this.to)
+          ? this.#options.cutNoticedUs
+          : this.controlDelayUs() + back.controlDelayUs(),
         'the other side knows nothing of this connection'
       )
     }

@@ -1,10 +1,10 @@
 import type { PeerId } from '../../src/base/index.ts'
 import type { ChannelName } from '../../src/ports/index.ts'
-import { TCP_TIMEOUT_US } from './connection.ts'
 import type { ConnectionEnd } from './connection.ts'
 import type { LinkEnd } from './in-flight.ts'
 import { VirtualLink } from './link.ts'
 import type { LinkHost } from './link.ts'
+import { TCP_TIMEOUT_US } from './link-options.ts'
 
 /** Size of the message that ends a relayed connection. */
 const RESET_BYTES = 16

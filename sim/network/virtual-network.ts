@@ -44,6 +44,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   #common: LinkOptions
   readonly #endpoints = new Map<string, VirtualTransport>()
   readonly #unreachable = new Set<string>()
+  readonly #poweredOff = new Set<string>()
   readonly #links = new Map<string, Map<string, VirtualLink>>()
   readonly #cuts = new Set<VirtualLink>()
   readonly #snapshots = new Map<number, SnapshotStream>()
@@ -85,7 +86,28 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   }
 
   isUnreachable(address: string): boolean {
-    return this.#unreachable.has(address)
+    return this.#unreachable.has(address) || this.isPoweredOff(address)
+  }
+
+  isPoweredOff(address: string): boolean {
+    return this.#poweredOff.has(address)
+  }
+
+  /**
+   * The machine at an address loses power: its connections end without notice, and dials time out. The caller ends its
+   * process.
+   */
+  powerOff(address: string): void {
+    this.#poweredOff.add(address)
+    const ends = this.at(address)?.ends() ?? []
+    // All fall silent first, because a relayed connection that ends would say so over a direct one.
+    for (const end of ends) end.isSilent = true
+    for (const end of ends) end.vanish()
+  }
+
+  /** From now on, the machine refuses dials, and resets each old connection on which a frame arrives. */
+  powerOn(address: string): void {
+    this.#poweredOff.delete(address)
   }
 
   /** Whether `setHomes` was called, even if all nodes are public now. */
@@ -196,7 +218,8 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   heal(): void {
     for (const link of this.#cuts) link.isCut = false
     this.#cuts.clear()
-    for (const endpoint of this.#endpoints.values()) for (const end of endpoint.ends()) end.repair()
+    for (const endpoint of this.#endpoints.values())
+      for (const end of endpoint.ends()) if (!this.isPoweredOff(end.link.to)) end.repair()
   }
 
   /** Breaks the connections between two addresses; frames in flight are lost. */

@@ -317,6 +317,7 @@ export class RollingDeployRunner {
         [name],
         [...world.nodes.keys()].filter((other) => other !== name)
       )
+    if (stop === 'power-off') world.powerOff(name)
     if (driver === undefined || stop === 'kill' || stop === 'power-off') return world.lose(name)
     if (stop === 'leave') {
       driver.changeMember(undefined, 'leave', { timeoutMs: LEAVE_DECISION_MS, whileRunning: true }, (failure) => {

@@ -1,6 +1,6 @@
 import { silentLogger, SYSTEM_PARTITION } from '../../src/base/index.ts'
 import type { Logger, Multiaddr } from '../../src/base/index.ts'
-import { DEPARTED_MS } from '../../src/ports/index.ts'
+import { defaultTuning, DEPARTED_MS } from '../../src/ports/index.ts'
 import type { NodeOrigin } from '../../src/ports/index.ts'
 import { SegmentDisk } from '../disk/segment-disk.ts'
 import { TraceHash } from '../kernel/trace-hash.ts'
@@ -22,6 +22,7 @@ import { AdminCommandRunner } from './admin-command-runner.ts'
 import { BootstrapChecker } from './bootstrap-checker.ts'
 import type { OperationHistory } from './history.ts'
 import { LongPause } from './long-pause.ts'
+import { waitForPlacement } from './placement.ts'
 import { RunEventDispatcher } from './run-event-dispatcher.ts'
 import type { RunSink } from './run-event-dispatcher.ts'
 import { tappedLogger } from './settings-checker.ts'
@@ -122,7 +123,8 @@ class ScenarioRun {
       flushUsMin: scenario.disk.flushUsMin,
       flushUsMax: scenario.disk.flushUsMax,
       turnUs: scenario.turnUs,
-      tuning: scenario.tuning,
+      tuning: scenario.isProduction ? { ...defaultTuning, ...scenario.tuning } : scenario.tuning,
+      hasSilentPowerLoss: scenario.isProduction === true,
       segments: scenario.segments,
       log: (node) =>
         tappedLogger(options.log?.(node) ?? silentLogger, (fields) => {
@@ -456,6 +458,8 @@ class ScenarioRun {
       await world.run(50)
     }
     await world.run(this.#electionMs())
+    if (this.#scenario.isProduction && early.length === this.#names.length)
+      await waitForPlacement({ world, observer: this.#observer }, this.#scenario)
   }
 
   #electionMs(): number {

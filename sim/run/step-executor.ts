@@ -161,7 +161,7 @@ export class StepExecutor {
           `crash ${name}, losing ${action.loses}${action.effects === 0 ? '' : `, after ${action.effects} more effects`}`
         )
         if (action.effects > 0) node.limitEffects(action.effects, action.loses)
-        else world.crash(name, action.loses)
+        else world.fail(name, action.loses)
         if (action.restartUs !== undefined) this.#startLater(step, name, action.restartUs)
         return
       case 'start':
@@ -353,6 +353,7 @@ export class StepExecutor {
     const { name, peer } = node
     if (node.isGone || node.isStolen || !canSpare(this.#context, node)) return
     note(`${name} is permanently lost`)
+    world.powerOff(name)
     world.lose(name)
     this.lost.add(name)
     if (declaredUs !== undefined) {
@@ -371,6 +372,7 @@ export class StepExecutor {
       const node = selectNode(world, selector, selection)
       if (node === undefined || node.isGone || this.lost.size === world.nodes.size - 1) continue
       note(`${node.name} is permanently lost, and the cluster is to be recovered`)
+      world.powerOff(node.name)
       world.lose(node.name)
       this.lost.add(node.name)
     }
@@ -434,7 +436,7 @@ export class StepExecutor {
         note(`crash all, losing ${action.loses}`)
         for (const node of world.nodes.values()) {
           if (!node.isUp) continue
-          world.crash(node.name, action.loses)
+          world.fail(node.name, action.loses)
           if (action.restartUs !== undefined)
             this.#startLater(step, node.name, action.restartUs + selection.random.below(1 + action.restartUs))
         }

@@ -1,9 +1,9 @@
 import { MULTIADDR_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX } from '../../protocols/index.ts'
-import { calmLink } from '../network/link-options.ts'
+import { calmLink, productionLink } from '../network/link-options.ts'
 import { findContradictions } from './contradictions.ts'
 import { defaulted, form, YamlMappingReader, partialForm, perNode } from './form.ts'
 import type { Fields } from './form.ts'
-import { count, listOf, optional, partitionCount, PARTITIONS_MAX, period, text, yesNo } from './kinds.ts'
+import { count, listOf, mapped, oneOf, optional, partitionCount, PARTITIONS_MAX, period, text, yesNo } from './kinds.ts'
 import type { Context, Kind } from './kinds.ts'
 import { collectErrors } from './scenario-error.ts'
 import type { ScenarioError, Report } from './scenario-error.ts'
@@ -17,7 +17,7 @@ import {
   defaultExpectation,
   diskSpeed,
   expectation,
-  linkFields,
+  linkFieldsOf,
   segmentSetup,
   storeLoad,
   TURN_US_DEFAULT,
@@ -44,11 +44,24 @@ const ABOUT_SIZE_MAX = 10_000
 const DURATION_US_MIN = 10_000_000
 const AFTER_LAST_STEP_US = 5_000_000
 
-type Sizes = Pick<Scenario, 'nodes' | 'partitions'>
+/** The clients' default number of keys, for each partition and in all. With fewer, some partition would have none. */
+const KEYS_PER_PARTITION = 8
+const KEYS_MAX = 1024
+
+type Sizes = Pick<Scenario, 'isProduction' | 'nodes' | 'partitions'>
 type Setup = Omit<Scenario, keyof Sizes | 'name' | 'about' | 'seed' | 'durationUs' | 'steps' | 'expect'>
 
-/** These fields are read first, because the validity of other values depends on them. */
+/** These fields are read first, because the validity and the defaults of other values depend on them. */
 export const sizeFields: Fields<Sizes> = {
+  isProduction: defaulted<true | undefined>(
+    'defaults',
+    mapped(
+      oneOf(['production', 'bare']),
+      (word) => (word === 'production' ? true : undefined),
+      (isProduction) => (isProduction ? 'production' : 'bare')
+    ),
+    true
+  ),
   nodes: defaulted('nodes', count(1, NODES_MAX), NODES_DEFAULT),
   partitions: defaulted('partitions', partitionCount, 1)
 }
@@ -62,30 +75,34 @@ const yes: Kind<true | undefined> = {
   write: (value) => yesNo.write(value === true)
 }
 
-export const setupFields: Fields<Setup> = {
-  groups: defaulted(
-    'groups',
-    optional(listOf(listOf(nodeName, 1, PARTITION_REPLICA_COUNT_MAX), 1, PARTITIONS_MAX)),
-    undefined
-  ),
-  replicas: defaulted('replicas', count(0, PARTITION_REPLICA_COUNT_MAX), 0),
-  auto: defaulted('auto', yes, undefined),
-  tuning: defaulted('tuning', partialForm(tuningFields), {}),
-  addresses: defaulted('addresses', count(1, MULTIADDR_COUNT_MAX), 1),
-  circuitRelay: defaulted('circuit-relay', yes, undefined),
-  network: defaulted('network', form(linkFields), calmLink),
-  disk: defaulted('disk', diskSpeed, defaultDisk),
-  segments: defaulted('segments', optional(segmentSetup), undefined),
-  turnUs: defaulted('turn', period, TURN_US_DEFAULT),
-  clocks: defaulted('clocks', perNode(nodeName, clock), {}),
-  slowness: defaulted('slowness', perNode(nodeName, count(1, SLOWNESS_MAX)), {}),
-  zones: defaulted('zones', perNode(nodeName, form(zoneFields, 'zone')), {}),
-  clients: defaulted('clients', optional(clientLoad), undefined),
-  store: defaulted('store', optional(storeLoad), undefined),
-  alike: defaulted('alike', optional(alike), undefined),
-  longPauseUs: defaulted('long-pause', optional(period), undefined),
-  late: defaulted('late', listOf(nodeName, 0, NODES_MAX), []),
-  joiners: defaulted('joiners', listOf(nodeName, 0, NODES_MAX), [])
+export function setupFieldsOf({ isProduction, partitions }: Omit<Sizes, 'nodes'>): Fields<Setup> {
+  const link = isProduction ? productionLink : calmLink
+  const keys = Math.min(KEYS_MAX, KEYS_PER_PARTITION * (isProduction ? partitions : 1))
+  return {
+    groups: defaulted(
+      'groups',
+      optional(listOf(listOf(nodeName, 1, PARTITION_REPLICA_COUNT_MAX), 1, PARTITIONS_MAX)),
+      undefined
+    ),
+    replicas: defaulted('replicas', count(0, PARTITION_REPLICA_COUNT_MAX), 0),
+    auto: defaulted('auto', yes, undefined),
+    tuning: defaulted('tuning', partialForm(tuningFields), {}),
+    addresses: defaulted('addresses', count(1, MULTIADDR_COUNT_MAX), 1),
+    circuitRelay: defaulted('circuit-relay', yes, isProduction),
+    network: defaulted('network', form(linkFieldsOf(link)), link),
+    disk: defaulted('disk', diskSpeed, defaultDisk),
+    segments: defaulted('segments', optional(segmentSetup), undefined),
+    turnUs: defaulted('turn', period, TURN_US_DEFAULT),
+    clocks: defaulted('clocks', perNode(nodeName, clock), {}),
+    slowness: defaulted('slowness', perNode(nodeName, count(1, SLOWNESS_MAX)), {}),
+    zones: defaulted('zones', perNode(nodeName, form(zoneFields, 'zone')), {}),
+    clients: defaulted('clients', optional(clientLoad(keys)), undefined),
+    store: defaulted('store', optional(storeLoad), undefined),
+    alike: defaulted('alike', optional(alike), undefined),
+    longPauseUs: defaulted('long-pause', optional(period), undefined),
+    late: defaulted('late', listOf(nodeName, 0, NODES_MAX), []),
+    joiners: defaulted('joiners', listOf(nodeName, 0, NODES_MAX), [])
+  }
 }
 
 /**
@@ -108,6 +125,7 @@ function readRoot(root: Located, file: string, report: Report): Scenario | undef
   // If `nodes` or `partitions` is invalid, its maximum is used instead, so that one mistake does not make other values
   // look invalid.
   const loose: Context = { report, nodes: NODES_MAX, partitions: PARTITIONS_MAX, hasIt: false }
+  const isProduction = mapping.read(sizeFields.isProduction, loose)?.value
   const nodes = mapping.read(sizeFields.nodes, loose)
   const partitions = mapping.read(sizeFields.partitions, loose)
   const steps = mapping.entry('steps')?.value ?? { kind: 'nothing', at: root.at }
@@ -119,7 +137,7 @@ function readRoot(root: Located, file: string, report: Report): Scenario | undef
   const name = mapping.read(defaulted('name', text(1, NAME_SIZE_MAX), nameOf(file)), context)
   const about = mapping.read(defaulted('about', text(0, ABOUT_SIZE_MAX), ''), context)
   const seed = mapping.read(defaulted('seed', optional(text(1, NAME_SIZE_MAX)), undefined), context)?.value
-  const setup = mapping.readAll(setupFields, context)
+  const setup = mapping.readAll(setupFieldsOf({ isProduction, partitions: partitions?.value ?? 1 }), context)
   const read = readSteps(steps, context)
   const duration = mapping.read(defaulted('duration', period, durationFor(read)), context)
   const expect = mapping.read(defaulted('expect', expectation, defaultExpectation), context)
@@ -130,6 +148,7 @@ function readRoot(root: Located, file: string, report: Report): Scenario | undef
   const scenario: Scenario = {
     name: name.value,
     about: about.value,
+    ...(isProduction && { isProduction }),
     nodes: nodes.value,
     partitions: partitions.value,
     ...common,

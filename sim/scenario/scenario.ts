@@ -15,6 +15,12 @@ export interface Scenario {
   readonly about: string
   /** The seed to use if the command line gives none. A shrunk scenario might fail only with this seed. */
   readonly seed?: string
+  /**
+   * Set if the cluster behaves as in production (`defaults: production`, the default of a file): nodes have a value
+   * cache and scrub, a machine without power closes no connection, and the warm-up lasts until replicas and masters are
+   * in place. Without it (`defaults: bare`), faults reach the protocols sooner, so that a short run tests more.
+   */
+  readonly isProduction?: true | undefined
   /** The number of nodes, 1 to 16. They are named node1, node2 … */
   readonly nodes: number
   /** The number of partitions: a power of two. */

@@ -42,20 +42,22 @@ import { nodeName } from './selector.ts'
 const COUNT_MAX = 1_000_000
 const HOUR_MS = 3_600_000
 
-/** How the options of a link are written in a scenario file, and their defaults. */
-export const linkFields: Fields<LinkOptions> = {
-  delayUs: defaulted('delay', duration, calmLink.delayUs),
-  jitterUs: defaulted('jitter', duration, calmLink.jitterUs),
-  tailOneIn: defaulted('tail', oneIn, calmLink.tailOneIn),
-  tailUs: defaulted('tail-max', duration, calmLink.tailUs),
-  lossOneIn: defaulted('loss', oneIn, calmLink.lossOneIn),
-  dropOneIn: defaulted('drop', oneIn, calmLink.dropOneIn),
-  duplicateOneIn: defaulted('duplicate', oneIn, calmLink.duplicateOneIn),
-  reorderOneIn: defaulted('reorder', oneIn, calmLink.reorderOneIn),
-  corruptOneIn: defaulted('corrupt', oneIn, calmLink.corruptOneIn),
-  bandwidth: defaulted('bandwidth', bandwidth, calmLink.bandwidth),
-  cutNoticedUs: defaulted('cut-noticed', duration, calmLink.cutNoticedUs)
-}
+/** How the options of a link are written in a scenario file, with these defaults. */
+export const linkFieldsOf = (link: LinkOptions): Fields<LinkOptions> => ({
+  delayUs: defaulted('delay', duration, link.delayUs),
+  jitterUs: defaulted('jitter', duration, link.jitterUs),
+  tailOneIn: defaulted('tail', oneIn, link.tailOneIn),
+  tailUs: defaulted('tail-max', duration, link.tailUs),
+  lossOneIn: defaulted('loss', oneIn, link.lossOneIn),
+  dropOneIn: defaulted('drop', oneIn, link.dropOneIn),
+  duplicateOneIn: defaulted('duplicate', oneIn, link.duplicateOneIn),
+  reorderOneIn: defaulted('reorder', oneIn, link.reorderOneIn),
+  corruptOneIn: defaulted('corrupt', oneIn, link.corruptOneIn),
+  bandwidth: defaulted('bandwidth', bandwidth, link.bandwidth),
+  cutNoticedUs: defaulted('cut-noticed', duration, link.cutNoticedUs)
+})
+
+export const linkFields = linkFieldsOf(calmLink)
 
 /**
  * How a node's tuning is written in a scenario file. Each field is `required` only because it has no default here: a
@@ -148,22 +150,23 @@ interface WrittenLoad extends Omit<ClientLoad, 'timeoutUsMin' | 'timeoutUsMax'> 
 }
 
 /** The clients' load is written as a rate, such as `clients: 50/s`, or as a mapping. */
-export const clientLoad: Kind<ClientLoad> = mapped(
-  form<WrittenLoad>(
-    {
-      operationsPerSecond: required('rate', rate),
-      keys: defaulted('keys', count(1, 10_000), 8),
-      sets: defaulted('sets', weight, 5),
-      deletes: defaulted('deletes', weight, 1),
-      gets: defaulted('gets', weight, 4),
-      timeout: defaulted('timeout', durationRange, { min: 500_000, max: 4_000_000 }),
-      retries: defaulted('retries', count(0, 100), 0)
-    },
-    'rate'
-  ),
-  ({ timeout, ...load }) => ({ ...load, timeoutUsMin: timeout.min, timeoutUsMax: timeout.max }),
-  ({ timeoutUsMin, timeoutUsMax, ...load }) => ({ ...load, timeout: { min: timeoutUsMin, max: timeoutUsMax } })
-)
+export const clientLoad = (keysDefault: number): Kind<ClientLoad> =>
+  mapped(
+    form<WrittenLoad>(
+      {
+        operationsPerSecond: required('rate', rate),
+        keys: defaulted('keys', count(1, 10_000), keysDefault),
+        sets: defaulted('sets', weight, 5),
+        deletes: defaulted('deletes', weight, 1),
+        gets: defaulted('gets', weight, 4),
+        timeout: defaulted('timeout', durationRange, { min: 500_000, max: 4_000_000 }),
+        retries: defaulted('retries', count(0, 100), 0)
+      },
+      'rate'
+    ),
+    ({ timeout, ...load }) => ({ ...load, timeoutUsMin: timeout.min, timeoutUsMax: timeout.max }),
+    ({ timeoutUsMin, timeoutUsMax, ...load }) => ({ ...load, timeout: { min: timeoutUsMin, max: timeoutUsMax } })
+  )
 
 interface WrittenStoreLoad extends Omit<StoreLoad, 'timeoutUsMin' | 'timeoutUsMax'> {
   readonly timeout: { readonly min: number; readonly max: number }

@@ -1,11 +1,11 @@
 import { writeFields } from './form.ts'
 import { writeDuration, writeText } from './kinds.ts'
-import { setupFields, sizeFields } from './read.ts'
+import { setupFieldsOf, sizeFields } from './read.ts'
 import type { Scenario } from './scenario.ts'
 import { expectation, defaultExpectation } from './setup-forms.ts'
 import { writeStep } from './step-form.ts'
 
-const HEADER = '# A scenario for the simulator: npm run sim -- --scenario FILE [--seed SEED]'
+const HEADER = '# A scenario for the simulator: gokeydb sim FILE [--seed SEED]'
 
 /**
  * Serializes a scenario as YAML, which `readScenario` parses back to an equal scenario. Default values are left out,
@@ -13,12 +13,14 @@ const HEADER = '# A scenario for the simulator: npm run sim -- --scenario FILE [
  */
 export function writeScenario(scenario: Scenario): string {
   const expected = expectation.write(scenario.expect)
+  // `writeFields` skips absent properties, but for these two, absence is not the default of a file.
+  const all = { isProduction: undefined, circuitRelay: undefined, ...scenario }
   const lines = [
     HEADER,
     `name: ${writeText(scenario.name)}`,
     ...writeAbout(scenario.about),
     ...(scenario.seed === undefined ? [] : [`seed: ${writeText(scenario.seed)}`]),
-    ...[...writeFields(sizeFields, scenario), ...writeFields(setupFields, scenario)].map(
+    ...[...writeFields(sizeFields, all), ...writeFields(setupFieldsOf(scenario), all)].map(
       ([key, text]) => `${key}: ${text}`
     ),
     `duration: ${writeDuration(scenario.durationUs)}`,

@@ -2,6 +2,7 @@ about: |-
   Given caches so small that databases get Bloom filters after a few reads,
   when blocks are written, a node misses entries and gets a snapshot, partitions split and merge, and the master restarts,
   then no key that exists is taken for absent.
+defaults: bare
 tuning: {value-cache: 1500B, lazy-flush: 1ms, log-retain: 1B, log-min: 1B}
 store: {workloads: [transactions, blocks], rate: 100/s}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given a slave that has absorbed a partition and restarted, and whose map still lists that partition,
   when it misses the next split, and receives a snapshot before it gets a newer map,
   then it does not re-create the absorbed partition without its term and vote.
+defaults: bare
 nodes: 6
 partitions: 2
 tuning: {log-retain: 500B, log-min: 500B, lazy-flush: 0s}

@@ -2,6 +2,7 @@ about: |-
   Given slaves that acknowledge appends,
   when they lose power right after sending the acknowledgement, and then the master does,
   then no acknowledged write is lost: an append is on the disk before it is acknowledged.
+defaults: bare
 disk: 200us..5ms
 clients: 200/s
 steps:

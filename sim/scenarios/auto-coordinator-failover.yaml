@@ -2,6 +2,7 @@ about: |-
   Given a fourth member that has almost been running for split-after,
   when the coordinator is paused, so that another node takes over for a while,
   then the timers restart, and the cluster splits only a full split-after later.
+defaults: bare
 nodes: 4
 auto: true
 replicas: 3

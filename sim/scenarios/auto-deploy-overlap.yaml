@@ -2,6 +2,7 @@ about: |-
   Given three nodes with partitions: auto, which have been running for longer than split-after,
   when each is replaced by a new one, so that four members run most of the time, but no old and new one overlap for that long,
   then the cluster keeps its one partition.
+defaults: bare
 nodes: 6
 auto: true
 replicas: 3

@@ -2,6 +2,7 @@ about: |-
   Given one node with partitions: auto under load,
   when two more nodes join, then a fourth, and then nine more,
   then it keeps one partition for three members, splits into 4 for four and into 16 for 13, and balances by itself.
+defaults: bare
 nodes: 13
 auto: true
 replicas: 3

@@ -2,6 +2,7 @@ about: |-
   Given an automatic plan that has begun to split,
   when two of the three replicas are down for much longer than a plan may stall,
   then the plan is not reverted, and ends once they are back.
+defaults: bare
 nodes: 6
 auto: true
 replicas: 3

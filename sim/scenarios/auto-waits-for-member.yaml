@@ -2,6 +2,7 @@ about: |-
   Given five members with partitions: auto, of which four have been running for split-after,
   when the fifth is down and expected back,
   then the cluster splits only after it has returned.
+defaults: bare
 nodes: 5
 auto: true
 replicas: 3

@@ -2,6 +2,7 @@ about: |-
   Given a list, and full disks on all nodes,
   when a slave batches two pops and a push,
   then only the push is rejected.
+defaults: bare
 steps:
   - {at: 0s, batch: {tag: q, calls: [{command: rpush q a b c, reply: '3'}]}}
   - {at: 500ms, disk: {node: node1, fault: full}}

@@ -2,6 +2,7 @@ about: |-
   Given a value that is damaged on all nodes,
   when a slave batches a command that needs it with commands on another key,
   then only that command fails, and the others are executed once.
+defaults: bare
 segments: {checkpoint-bytes: 1024, padded: 1/1000000}
 tuning: {value-cache: 0B, lazy-flush: 1ms, scrub-interval: 6s}
 steps:

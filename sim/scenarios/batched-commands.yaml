@@ -2,6 +2,7 @@ about: |-
   Given bursts of commands from many connections, which their origins batch, and a client that watches their keys,
   when responses are lost and the master crashes, while clients leave, time out and have their tokens revoked,
   then each command has its own outcome, revision and watch event.
+defaults: bare
 partitions: 1
 store: {workloads: [collections], rate: 100/s}
 duration: 1s

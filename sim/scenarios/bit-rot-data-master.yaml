@@ -2,6 +2,7 @@ about: |-
   Given a master that has a flipped bit in one of its values,
   when clients read,
   then no client sees the damage, another node takes over with the right value, and the replica receives its state again.
+defaults: bare
 clients: {rate: 100/s, keys: 4, sets: 1, deletes: 0, gets: 5}
 steps:
   - at: 3s

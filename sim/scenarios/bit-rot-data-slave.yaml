@@ -2,6 +2,7 @@ about: |-
   Given a slave that has a flipped bit in one of its values,
   when clients read every key through every node,
   then no client sees the damage or gets "missing": another node responds, and the replica receives its state again.
+defaults: bare
 clients: {rate: 100/s, keys: 4, sets: 1, deletes: 0, gets: 5}
 steps:
   - at: 3s

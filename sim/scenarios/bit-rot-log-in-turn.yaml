@@ -2,6 +2,7 @@ about: |-
   Given three nodes under load, whose partitions split and merge,
   when the nodes' logs are damaged one after another, each a few seconds after the previous node has restarted empty,
   then no acknowledged write is lost, and all nodes are complete in the end.
+defaults: bare
 partitions: 2
 clients: {rate: 100/s, keys: 6, sets: 5, deletes: 1, gets: 5}
 tuning: {log-min: 4kB, log-retain: 16kB}

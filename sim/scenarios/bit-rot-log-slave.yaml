@@ -2,6 +2,7 @@ about: |-
   Given a slave with a flipped bit in its log on disk,
   when it restarts,
   then it neither votes nor leads with a gap in its log: the other two continue without it, and send it a new replica.
+defaults: bare
 clients: 50/s
 steps:
   - at: 3s

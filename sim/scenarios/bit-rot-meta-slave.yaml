@@ -2,6 +2,7 @@ about: |-
   Given a slave with a flipped bit in one of its own records (its identity, its vote, its applied index),
   when it restarts,
   then it stops everything that depends on that record and says so; it does not vote as if the record had never existed.
+defaults: bare
 clients: 50/s
 steps:
   - at: 3s

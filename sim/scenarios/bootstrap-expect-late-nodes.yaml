@@ -2,6 +2,7 @@ about: |-
   Given a cluster that two nodes have bootstrapped,
   when two more start alike, and meet each other long before they reach a member,
   then they bootstrap no second cluster, but join.
+defaults: bare
 nodes: 4
 alike: {expected: 2}
 replicas: 3

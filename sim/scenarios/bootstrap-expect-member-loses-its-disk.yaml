@@ -2,6 +2,7 @@ about: |-
   Given three nodes that start alike,
   when the bootstrap member loses its disk before anybody else has the first map,
   then the others found that same cluster with its successor, which joins under the old name.
+defaults: bare
 alike: {expected: 3}
 replicas: 3
 tuning: {replace-after: 2s}

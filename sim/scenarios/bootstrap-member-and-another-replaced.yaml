@@ -2,6 +2,7 @@ about: |-
   Given a cluster that has lost the bootstrap member's machine and another one,
   when both are replaced at the same time, so that they connect to each other before they reach the rest,
   then they do not bootstrap a new cluster, and both take the places of the lost machines.
+defaults: bare
 nodes: 5
 replicas: 3
 tuning: {replace-after: 1s}

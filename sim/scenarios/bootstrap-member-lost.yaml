@@ -2,6 +2,7 @@ about: |-
   Given the bootstrap member, whose address all nodes were given first,
   when it is lost and all others restart,
   then they find each other and continue without it.
+defaults: bare
 clients: 50/s
 steps:
   - {at: 2s, crash: {node: node1, loses: everything}}

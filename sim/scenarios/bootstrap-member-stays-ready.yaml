@@ -2,6 +2,7 @@ about: |-
   Given a node that bootstrapped a cluster alone,
   when others join it,
   then they still accept it under its identity, and it stays ready.
+defaults: bare
 nodes: 3
 joiners: [node2, node3]
 replicas: 3

@@ -2,6 +2,7 @@ about: |-
   Given five nodes in two halves that are connected only through node3,
   when the master is in one half,
   then it keeps its majority through node3 and stays master.
+defaults: bare
 nodes: 5
 clients: 50/s
 steps:

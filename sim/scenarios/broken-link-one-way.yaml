@@ -4,7 +4,6 @@ about: |-
   then their writes and reads succeed within five seconds, and a leave completes: other members relay their connections.
 nodes: 6
 replicas: 3
-circuit-relay: true
 clients: {rate: 10/s, retries: 0, timeout: 5s}
 steps:
   - {at: 11s, check: {master: node1}}

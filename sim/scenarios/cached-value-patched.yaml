@@ -2,6 +2,7 @@ about: |-
   Given a response whose value is a view of the cache, as while it waits for a slow socket,
   when a command changes one byte of that key,
   then the response keeps its bytes. The last set hides the command from the linearizability check.
+defaults: bare
 tuning: {value-cache: 1MiB, lazy-flush: 1ms}
 steps:
   - {at: 0s, set: {key: k, value: xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx}}

@@ -2,6 +2,7 @@ about: |-
   Given replicas that the configuration file places, and a slave that is lost permanently,
   when a plan for more partitions is reverted, so that partitions have to merge again,
   then they merge without that slave once the plan has waited for it in vain, no write is lost, and another plan can start.
+defaults: bare
 partitions: 2
 tuning: {plan-patience: 4s}
 clients: {rate: 30/s, keys: 30, retries: 2}

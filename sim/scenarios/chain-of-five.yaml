@@ -2,6 +2,7 @@ about: |-
   Given five nodes in a line, each of which reaches only its neighbours,
   when the master at one end has lost its majority,
   then one of the three in the middle becomes master, and there are few elections.
+defaults: bare
 nodes: 5
 clients: 50/s
 steps:

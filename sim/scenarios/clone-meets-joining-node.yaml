@@ -2,6 +2,7 @@ about: |-
   Given a copy of a node that the members have rejected,
   when an empty machine replaces another member while the original node is down,
   then this new member, which has never connected to the original node, does not accept the copy in its place.
+defaults: bare
 nodes: 5
 replicas: 3
 tuning: {replace-after: 1s}

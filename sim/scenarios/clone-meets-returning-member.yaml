@@ -2,6 +2,7 @@ about: |-
   Given a copy of a slave's disk, and a member that was down at the slave's last start,
   when that member is back while the slave is down, and connects to the copy, which another member rejects,
   then the slave is not rejected when it comes back.
+defaults: bare
 steps:
   - {at: 1s, image: {node: node3, as: old}}
   - {at: 2s, crash: {node: node2, loses: nothing}}

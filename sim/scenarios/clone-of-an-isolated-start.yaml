@@ -2,6 +2,7 @@ about: |-
   Given a copy of a slave's disk that was made while the slave kept restarting without reaching any other node,
   when the slave has been back for a while, all nodes have been restarted, and the slave is down,
   then the copy does not take its place.
+defaults: bare
 steps:
   - at: 1s
     isolate: node3

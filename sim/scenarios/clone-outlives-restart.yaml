@@ -2,6 +2,7 @@ about: |-
   Given a copy of a slave that members have rejected,
   when the slave is down for a while, and later a member that knows both is restarted,
   then the copy, which keeps trying to connect, does not take the slave's place.
+defaults: bare
 clients: {rate: 50/s, sets: 1, deletes: 0, gets: 0}
 steps:
   - at: 1s

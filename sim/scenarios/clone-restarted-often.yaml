@@ -2,6 +2,7 @@ about: |-
   Given a copy of a slave that members reject, and that a supervisor restarts more often than a disk records its starts,
   when the slave is down, and every member that rejected the copy has been restarted,
   then the copy still does not take the slave's place.
+defaults: bare
 steps:
   - at: 1s
     copy: node3

@@ -2,6 +2,7 @@ about: |-
   Given three nodes under load,
   when copies of all their disks are started elsewhere, as in a restore drill,
   then no mastership changes, every request is served, and no copy is ever ready.
+defaults: bare
 clients: {rate: 100/s, sets: 1, deletes: 0, gets: 0}
 steps:
   - at: 2s

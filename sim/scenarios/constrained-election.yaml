@@ -2,6 +2,7 @@ about: |-
   Given node4, which missed many writes (Omni-Paxos: the constrained-election case),
   when it comes back as the only node that reaches a majority,
   then it does not become master with its old log: it first receives what it missed, and nothing is lost.
+defaults: bare
 nodes: 5
 clients: 100/s
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given clients that take one point of a backup after another, while others transfer, clear and change large collections,
   when masters are killed and the partitions split,
   then each point, read as the changes since an earlier one, is a state that the whole cluster had at one time.
+defaults: bare
 partitions: 2
 replicas: 3
 store: {workloads: [backups, large-collections, untagged, transactions, expiry], rate: 30/s, timeout: 200ms..300ms}

@@ -2,6 +2,7 @@ about: |-
   Given clients that set keys with an expiry, and wall clocks that were all far ahead for a moment,
   when the partition splits, a master crashes, all nodes lose their power, and the halves merge,
   then keys expire at the true time and report it, and none comes back.
+defaults: bare
 store: {workloads: [wrong-clocks], rate: 25/s}
 steps:
   - {at: 8s, scale: 2}

@@ -2,6 +2,7 @@ about: |-
   Given a busy cluster,
   when masters and slaves die between any two effects of one turn (a batch, a frame, a response),
   then every guarantee holds: entries are persisted before messages are sent, and sent before they are applied.
+defaults: bare
 partitions: 2
 clients: {rate: 200/s, retries: 1}
 steps:

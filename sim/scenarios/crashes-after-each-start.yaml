@@ -2,6 +2,7 @@ about: |-
   Given four nodes and three replicas,
   when one node crashes soon after each start, and is never absent long enough to be replaced for a single absence,
   then the absences add up: other nodes get its replicas, and another machine can be lost while it is down.
+defaults: bare
 nodes: 4
 replicas: 3
 partitions: 4

@@ -2,6 +2,7 @@ about: |-
   Given a master whose disk takes 300 ms for a flush, a thousand times as long as the others',
   when clients write,
   then masterships move to faster nodes once, and do not return while the disk is that slow.
+defaults: bare
 partitions: 4
 disk: 300us..300us
 clients: {rate: 50/s, keys: 50, timeout: 4s..5s}

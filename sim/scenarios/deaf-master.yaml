@@ -2,6 +2,7 @@ about: |-
   Given a master that can send but receives nothing any more,
   when its slaves still receive its heartbeats,
   then it steps down by itself within an election timeout, and another node takes over.
+defaults: bare
 nodes: 5
 clients: 50/s
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given a slave that receives nothing, while all others receive its messages,
   when it requests one election after another,
   then no master changes: nodes that receive their master's heartbeats reject the request.
+defaults: bare
 clients: 50/s
 steps:
   - at: 1s

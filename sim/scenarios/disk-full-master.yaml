@@ -2,6 +2,7 @@ about: |-
   Given a master whose disk is full, and slaves with free space,
   when clients set, get and delete,
   then a slave takes over within a second and sets continue, and once there is space again the mastership returns.
+defaults: bare
 clients: 50/s
 steps:
   - at: 1s

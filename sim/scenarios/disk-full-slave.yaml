@@ -2,6 +2,7 @@ about: |-
   Given a slave whose disk is full,
   when clients write,
   then only writes that are on two disks are acknowledged, and no write is lost.
+defaults: bare
 clients: 100/s
 steps:
   - at: 2s

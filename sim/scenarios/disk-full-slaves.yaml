@@ -2,6 +2,7 @@ about: |-
   Given slaves whose disks are full, and a master with free space,
   when clients set, get and delete,
   then sets are rejected unchanged while reads and deletes continue, and once one of the slaves has space again, so do sets.
+defaults: bare
 steps:
   - at: 1s
     set: {key: k, value: v, through: node2, answer: ok}

@@ -2,6 +2,7 @@ about: |-
   Given a slave whose disk has no space left at all,
   when clients write,
   then the others continue without it, it is sent nothing until it has space, and then it catches up.
+defaults: bare
 clients: 100/s
 steps:
   - at: 2s

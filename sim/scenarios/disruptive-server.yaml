@@ -2,6 +2,7 @@ about: |-
   Given a slave that was cut off for a long time,
   when it comes back after having tried to start elections all the time,
   then no master changes, because it only sent pre-votes.
+defaults: bare
 clients: 50/s
 steps:
   - {at: 1s, isolate: node3}

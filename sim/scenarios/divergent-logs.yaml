@@ -2,6 +2,7 @@ about: |-
   Given five nodes, where one master after the other is cut off with writes that no other node has (Raft paper, figure 7),
   when they come back one by one,
   then their logs converge to what a majority agreed on; writes that only one node had are gone or unknown, and were never acknowledged.
+defaults: bare
 nodes: 5
 tuning: {append-entries-max: 2}
 clients: {rate: 20/s, keys: 3}

@@ -2,6 +2,7 @@ about: |-
   Given links that deliver every third frame twice, sometimes much later,
   when clients write through all nodes,
   then each write is applied once, and a repeated acknowledgement confirms nothing new.
+defaults: bare
 partitions: 2
 network: {duplicate: 1/3, reorder: 1/20, jitter: 2ms}
 clients: {rate: 150/s, keys: 4, retries: 1}

@@ -2,6 +2,7 @@ about: |-
   Given groups that were changed in the file of one node only,
   when another node is restarted with a file in which only the number of partitions is edited,
   then the cluster gets that number and keeps the newer groups.
+defaults: bare
 nodes: 3
 groups: [[node1, node2, node3]]
 partitions: 1

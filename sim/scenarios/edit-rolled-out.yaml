@@ -2,6 +2,7 @@ about: |-
   Given an edit of the file that one node has proposed, and a later command that changes the same setting,
   when the other nodes are restarted with the edited file,
   then the cluster keeps following the command.
+defaults: bare
 nodes: 3
 replicas: 3
 partitions: 1

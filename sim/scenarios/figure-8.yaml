@@ -3,6 +3,7 @@ about: |-
   of its own and dies alone; node1 returns in a third term and replicates its old entry to a majority (Raft paper, figure 8),
   when node1 and node2 die before an entry of the third term has reached a majority, and node5 wins with its own entry,
   then the old entry is gone permanently, and no client was ever told that it was committed.
+defaults: bare
 nodes: 5
 # One entry per append, so that the old entry arrives some time before the new term's; and entries are sent to all slaves at once.
 tuning: {append-entries-max: 1, inflight-appends-max: 1, thrifty-delay: 0s}

@@ -2,6 +2,7 @@ about: |-
   Given a slave whose links fail and recover repeatedly, so that gossip reports it dead and alive in turn,
   when that continues,
   then neither master nor voters change: membership is only a hint, and a quorum of votes decides.
+defaults: bare
 partitions: 4
 tuning: {probe-interval: 600ms, probe-timeout: 200ms}
 network: {cut-noticed: 500ms}

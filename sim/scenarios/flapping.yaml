@@ -2,6 +2,7 @@ about: |-
   Given a link between the master and its slaves that fails and recovers repeatedly,
   when that continues for many election timeouts,
   then no acknowledged write is lost, and as soon as it stops there is one master.
+defaults: bare
 tuning: {election-timeout-min: 500ms, election-timeout-max: 1s}
 network: {cut-noticed: 100ms}
 clients: 50/s

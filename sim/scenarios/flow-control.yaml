@@ -2,6 +2,7 @@ about: |-
   Given a link of 20 kB/s to one slave and appends one at a time,
   when clients write more than that,
   then the master does not wait for the slow slave, and the slave catches up in the end.
+defaults: bare
 tuning: {inflight-appends-max: 1, append-entries-max: 1}
 clients: {rate: 200/s, keys: 20}
 steps:

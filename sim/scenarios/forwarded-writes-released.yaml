@@ -2,6 +2,7 @@ about: |-
   Given a master that accepts eight forwarded writes at a time, whose slaves' disks stall while another node resends its writes after each lost connection,
   when the disks work again,
   then the master accepts eight forwarded writes at a time as before: resent writes do not stay in its count.
+defaults: bare
 nodes: 3
 tuning: {requests-max: 2}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given a master,
   when a flush of its disk fails,
   then it stops with the reason and never retries the flush; the others continue, and it comes back with what its disk really has.
+defaults: bare
 clients: 100/s
 steps:
   - at: 2s

@@ -2,6 +2,7 @@ about: |-
   Given a slave,
   when a flush of its disk fails, but its data are on the disk after a restart,
   then the slave stopped with the reason, and had acknowledged none of these data.
+defaults: bare
 clients: 100/s
 steps:
   - at: 2s

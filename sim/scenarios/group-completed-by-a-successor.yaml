@@ -2,6 +2,7 @@ about: |-
   Given two groups of nodes, and a plan that was reverted while a member of the second group was lost with its disk,
   when that member is declared lost only after the plan has ended without it, and then a machine is started in its place,
   then the new machine gets the replica that the configuration places there, so that another one can be lost.
+defaults: bare
 nodes: 6
 groups: [[node1, node2, node3], [node4, node5, node6]]
 partitions: 2

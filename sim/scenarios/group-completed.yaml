@@ -2,6 +2,7 @@ about: |-
   Given two groups of nodes, and a plan that merges everything on the first group,
   when the plan is reverted while a member of the second group is lost,
   then the partition returns to the two other members, which completes the plan, and the third gets its replica when it is back, so that another one can be lost.
+defaults: bare
 nodes: 6
 groups: [[node1, node2, node3], [node4, node5, node6]]
 partitions: 2

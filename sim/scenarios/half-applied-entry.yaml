@@ -2,6 +2,7 @@ about: |-
   Given a slave with a dirty list and a damaged value,
   when one entry patches first the list and then that value, so that the slave stops in the middle of it,
   then the slave repairs the value and applies its log again: no command is skipped, counted twice or applied twice.
+defaults: bare
 segments: {checkpoint-bytes: 1024, padded: 1/1000000}
 tuning: {value-cache: 0B, lazy-flush: 500ms, scrub-interval: 6s}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given connections that one end considers open and the other closed,
   when this affects the master's connections, and then those between slaves,
   then requests are still served, and nothing is lost.
+defaults: bare
 clients: 50/s
 steps:
   - {at: 1s, half-open: {from: node1, to: node2, for: 3s}}

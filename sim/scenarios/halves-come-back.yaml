@@ -2,6 +2,7 @@ about: |-
   Given nodes that once had a partition and gave it away,
   when the partition splits, its halves return to them because another node leaves, and all nodes are restarted,
   then no node deletes the data that it has received since.
+defaults: bare
 nodes: 5
 partitions: 1
 replicas: 2

@@ -3,6 +3,7 @@ about: |-
   when clients write and read through all nodes, including that one,
   then all its masterships, including the coordinator's, move to nodes with working disks within seconds, and do not return before its
   disk has worked for a while; reads through it continue.
+defaults: bare
 partitions: 4
 tuning: {heartbeat: 30ms, election-timeout-min: 300ms, election-timeout-max: 600ms}
 clients: {rate: 50/s, keys: 50, timeout: 4s..5s}

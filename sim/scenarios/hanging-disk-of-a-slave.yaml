@@ -2,6 +2,7 @@ about: |-
   Given five nodes and three replicas, one of them on a disk that hangs permanently while its node still runs,
   when it is not repaired, and another of the three machines is lost later,
   then the replica has been created on another node meanwhile, and writes continue.
+defaults: bare
 nodes: 5
 replicas: 3
 tuning: {replace-after: 1s}

@@ -2,6 +2,7 @@ about: |-
   Given a cluster without any writes,
   when the disk of the node that is the master of all partitions hangs,
   then this is noticed without a write: other nodes become masters before the next one arrives, and it succeeds at once.
+defaults: bare
 partitions: 4
 clients: {rate: 0/s}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given two slaves whose disks hung for a while and work again, but are not trusted with masterships yet,
   when the master's disk hangs as well,
   then writes continue: the slaves' disks are a majority, and the master waits only briefly for its own flush.
+defaults: bare
 clients: {rate: 50/s, keys: 20, timeout: 4s..5s}
 steps:
   - at: 2s

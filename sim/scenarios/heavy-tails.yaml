@@ -2,6 +2,7 @@ about: |-
   Given links on which one frame in two hundred takes up to four seconds, longer than several elections,
   when masters change meanwhile,
   then late messages of old terms do no harm.
+defaults: bare
 tuning: {election-timeout-min: 300ms, election-timeout-max: 600ms, heartbeat: 50ms}
 network: {tail: 1/200, tail-max: 4s}
 clients: {rate: 100/s, keys: 3}

@@ -2,6 +2,7 @@ about: |-
   Given a cluster whose only public member has no vote on the map,
   when a node starts in another home, and so reaches no voter,
   then the public member passes its request for admission on.
+defaults: bare
 nodes: 5
 replicas: 3
 late: [node4]

@@ -2,6 +2,7 @@ about: |-
   Given an idle cluster whose partitions are all quiescent,
   when the master dies, is paused, or is silently cut off,
   then it is replaced as quickly as the master of a busy partition, and the next request finds the new one.
+defaults: bare
 partitions: 8
 steps:
   - at: 5s

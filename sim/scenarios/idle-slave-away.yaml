@@ -2,6 +2,7 @@ about: |-
   Given an idle cluster,
   when a slave is away, so that its partitions become quiescent without it, and comes back,
   then it receives what was written meanwhile, whether or not its connections were closed, and no mastership changes.
+defaults: bare
 partitions: 8
 steps:
   - at: 5s

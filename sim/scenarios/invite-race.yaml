@@ -1,6 +1,7 @@
 about: |-
   Given a closed cluster, when two nodes start with one invite, a third starts without any, and the coordinator crashes as it admits one,
   then the invite admits only one of them, and the others get in only with invites of their own.
+defaults: bare
 nodes: 6
 joiners: [node4, node5, node6]
 replicas: 3

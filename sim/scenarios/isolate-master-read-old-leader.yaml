@@ -2,6 +2,7 @@ about: |-
   Given a master that is cut off and has not noticed yet,
   when the others have a new master and a newer value, and a client reads through the old master,
   then it does not respond with its old value (etcd, Consul 2014): a read needs a round of heartbeats to a majority.
+defaults: bare
 tuning: {election-timeout-min: 1s, election-timeout-max: 2s}
 network: {cut-noticed: 30s}
 # The old master's clock is slow, so it considers itself master for longer than the others do.

@@ -2,6 +2,7 @@ about: |-
   Given five nodes that all vote on the map, two of which cannot reach each other,
   when one of these two and another node are lost,
   then the other three can still change the map.
+defaults: bare
 nodes: 5
 replicas: 5
 tuning: {replace-after: 1s}

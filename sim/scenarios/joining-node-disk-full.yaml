@@ -2,6 +2,7 @@ about: |-
   Given a new node whose disk is full,
   when a machine is lost permanently, and later another one,
   then the missing replicas were created on nodes with free space, and all partitions accept writes as before.
+defaults: bare
 nodes: 5
 joiners: [node5]
 replicas: 3

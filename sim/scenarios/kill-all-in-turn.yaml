@@ -2,6 +2,7 @@ about: |-
   Given five nodes under load,
   when each is killed in turn and restarted before the cluster has recovered, losing its unflushed writes,
   then no acknowledged write is lost (Redis-Raft 2020: total loss on failover).
+defaults: bare
 nodes: 5
 partitions: 2
 clients: {rate: 100/s, retries: 2}

@@ -2,6 +2,7 @@ about: |-
   Given masters whose logs are compacted, and a node that was not running when the cluster was bootstrapped,
   when it starts after twenty seconds,
   then it gets its snapshots at once: it does not have to wait, although no node was bound to its name before.
+defaults: bare
 nodes: 5
 late: [node5]
 tuning: {log-retain: 1B, log-min: 1B, lazy-flush: 0s}

@@ -2,6 +2,7 @@ about: |-
   Given five nodes that vote on the cluster map, one of which was not running when the cluster was bootstrapped,
   when it starts and the map binds its name to it,
   then it starts from the state that belongs to the partition's log, not from the newer map that it was sent: all replicas are equal at every entry.
+defaults: bare
 nodes: 5
 late: [node5]
 tuning: {lazy-flush: 0s, inflight-appends-max: 1, append-entries-max: 1}

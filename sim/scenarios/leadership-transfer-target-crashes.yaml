@@ -2,6 +2,7 @@ about: |-
   Given a master that transfers its leadership because it is being stopped,
   when the node that takes over dies as soon as it has won,
   then the remaining nodes elect another master, and nothing is lost.
+defaults: bare
 nodes: 5
 clients: {rate: 100/s, retries: 1}
 steps:

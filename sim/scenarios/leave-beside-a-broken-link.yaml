@@ -2,6 +2,7 @@ about: |-
   Given five nodes, where one node is master of some partitions but can never reach the coordinator,
   when a member leaves, so that each partition needs three of the remaining four, and then a plan is requested through that node,
   then both succeed: another member relays between the two.
+defaults: bare
 nodes: 5
 replicas: 3
 partitions: 8

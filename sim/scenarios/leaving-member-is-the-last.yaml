@@ -2,6 +2,7 @@ about: |-
   Given a member that is leaving,
   when the only member that could take its place is lost,
   then it stays, says so, and continues with all keys, and accepts plans and new nodes.
+defaults: bare
 nodes: 5
 joiners: [node4, node5]
 replicas: 3

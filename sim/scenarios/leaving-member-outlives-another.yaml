@@ -2,6 +2,7 @@ about: |-
   Given four members, one of which is leaving,
   when another one is lost and is declared lost before the first has left,
   then the leaving member stays, so that there are still three replicas and one more node may be lost.
+defaults: bare
 nodes: 4
 replicas: 3
 partitions: 2

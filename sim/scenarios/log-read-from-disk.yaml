@@ -2,6 +2,7 @@ about: |-
   Given a master that keeps the entries for an absent slave only on its disk,
   when the slave returns, the second time after a bit has flipped in the master's log,
   then it catches up: from the log if that can be read, and otherwise from a snapshot.
+defaults: bare
 tuning: {log-max: 2000B, lazy-flush: 50ms}
 clients: {rate: 100/s, keys: 50}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given five machines with three replicas of each partition, and a sixth node that has never been started,
   when one machine after another is lost permanently, each after the cluster has recovered from the previous loss, until two are left,
   then these two can still change the map, admit the sixth node, and survive another loss.
+defaults: bare
 nodes: 6
 late: [node6]
 replicas: 3

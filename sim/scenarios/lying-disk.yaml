@@ -2,6 +2,7 @@ about: |-
   Given a slave whose disk reports writes as flushed without storing them,
   when it loses power,
   then this is detected when it comes back: other nodes know of batches that its disk does not have, and the node stops.
+defaults: bare
 clients: 100/s
 steps:
   - at: 1s

@@ -2,6 +2,7 @@ about: |-
   Given a cluster in which all disks lie about fsync,
   when all nodes lose power at once,
   then acknowledged writes are lost, which no protocol can prevent. The simulator must notice that, or it checks nothing (NATS 2025).
+defaults: bare
 clients: {rate: 200/s, keys: 4, sets: 8, deletes: 0, gets: 2}
 steps:
   - {at: 1s, disk: {node: node1, fault: lies}}

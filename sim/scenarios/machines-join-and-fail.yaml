@@ -1,6 +1,7 @@
 about: |-
   Given a cluster that began as three nodes on one machine, when a node joins on each of two other machines,
   then every partition and the map get a replica on both, and the loss of a machine loses no write.
+defaults: bare
 nodes: 5
 partitions: 2
 replicas: 3

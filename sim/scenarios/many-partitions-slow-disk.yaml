@@ -2,6 +2,7 @@ about: |-
   Given 64 partitions that share one slow disk on a slave,
   when all nodes restart at once and all partitions elect a master,
   then the elections end, the slow disk delays no other node, and every replica catches up.
+defaults: bare
 partitions: 64
 clients: {rate: 100/s, keys: 100, timeout: 2s..5s}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given six nodes, where the master of some partitions never reaches the coordinator,
   when a member leaves, and a plan starts after that,
   then both complete: that master's reports arrive over a relayed connection.
+defaults: bare
 nodes: 6
 replicas: 3
 partitions: 8

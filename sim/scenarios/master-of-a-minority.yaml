@@ -2,6 +2,7 @@ about: |-
   Given a master that is cut off from most replicas, with one slave on its side,
   when the others replace it at once and a value is changed there,
   then a local read at that slave is served with an age that counts from the last time when a majority confirmed the old master.
+defaults: bare
 nodes: 5
 replicas: 5
 network: {cut-noticed: 10ms}

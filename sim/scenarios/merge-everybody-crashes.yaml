@@ -2,6 +2,7 @@ about: |-
   Given two partitions that are being merged,
   when all nodes lose power after the right one was sealed, after the merge was decided, and after the first node has merged them,
   then they are one partition in the end, with all the data of both.
+defaults: bare
 partitions: 4
 clients: {rate: 100/s, keys: 50, retries: 2}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given partitions that are being merged,
   when a master dies at every step: when the seal is appended and applied, and when the neighbour's absorption is appended and applied,
   then a sealed partition is either merged or unsealed, and nothing is lost in between.
+defaults: bare
 partitions: 8
 clients: {rate: 100/s, keys: 50, retries: 2}
 steps:

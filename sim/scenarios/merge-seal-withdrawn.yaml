@@ -2,6 +2,7 @@ about: |-
   Given a partition that is sealed in order to be merged,
   when the disk of one of its slaves stalls, so that not all replicas have the seal,
   then the seal is removed after two seconds, the partition accepts writes again, and it is merged once the disk works.
+defaults: bare
 partitions: 2
 clients: {rate: 50/s, keys: 50, retries: 3}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given partitions that are being merged,
   when slaves die before they have the seal, between seal and merge, and while they absorb their replica of the neighbour,
   then each slave has both halves in the end, from its logs or from a snapshot.
+defaults: bare
 partitions: 8
 clients: {rate: 100/s, keys: 50, retries: 2}
 steps:

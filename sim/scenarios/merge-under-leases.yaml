@@ -2,6 +2,7 @@ about: |-
   Given two partitions with different masters that read under leases,
   when they are merged, and the master of the right one is cut off before it learns of that,
   then it does not serve reads of the sealed partition, because the left one's master accepts writes for it by now.
+defaults: bare
 partitions: 2
 nodes: 5
 tuning: {heartbeat: 300ms, election-timeout-min: 900ms, election-timeout-max: 1800ms, clock-drift-percent-max: 1}

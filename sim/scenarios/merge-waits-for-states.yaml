@@ -2,6 +2,7 @@ about: |-
   Given a partition that is sealed in order to be merged while both slaves are waiting for a snapshot of its state,
   when its master dies as soon as it has absorbed the partition,
   then others continue with its keys: the merge waited until they had them.
+defaults: bare
 partitions: 2
 tuning: {value-cache: 0B, lazy-flush: 1ms}
 steps:

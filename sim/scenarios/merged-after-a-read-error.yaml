@@ -2,6 +2,7 @@ about: |-
   Given a node that failed to read from its disk once,
   when another partition is merged into the one that was affected,
   then the node serves the keys of both again, from a state that its master sent, and is as complete as the others.
+defaults: bare
 partitions: 2
 tuning: {value-cache: 0B, lazy-flush: 1ms}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given a disk that fails all reads, so that its replica receives no new state for minutes,
   when another partition is merged into that replica's partition,
   then the node accepts requests for the keys of both, and other nodes serve them.
+defaults: bare
 partitions: 2
 tuning: {value-cache: 0B, lazy-flush: 1ms}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given partitions with a single replica, one of which is being moved to a new node,
   when the new node is lost before it has the data,
   then all nodes still find the node that has the data.
+defaults: bare
 nodes: 4
 joiners: [node4]
 replicas: 1

@@ -2,6 +2,7 @@ about: |-
   Given replicas without keys, whose last deletes are still only in memory,
   when a node joins, and some of the replicas move to it,
   then their old nodes drop those deletes.
+defaults: bare
 nodes: 4
 joiners: [node4]
 partitions: 4

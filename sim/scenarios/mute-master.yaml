@@ -2,6 +2,7 @@ about: |-
   Given a master that receives all messages, but whose own messages are lost,
   when clients send requests through it and through the others,
   then it steps down and acknowledges nothing, and the others elect a new master and continue.
+defaults: bare
 nodes: 5
 clients: 50/s
 steps:

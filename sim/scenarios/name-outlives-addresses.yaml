@@ -2,6 +2,7 @@ about: |-
   Given three nodes that know only one name, which also lists dead addresses,
   when all get new addresses at once while they run, and the name server is stale and then down,
   then they find each other as soon as the name is right again.
+defaults: bare
 replicas: 3
 alike: {expected: 3}
 steps:

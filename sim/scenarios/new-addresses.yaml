@@ -2,6 +2,7 @@ about: |-
   Given three nodes,
   when two of them get new addresses while they run, and later the third one is lost,
   then the two have found each other by then, through the third one, and continue.
+defaults: bare
 steps:
   - {at: 1s, set: {key: k, value: one, through: node2, answer: ok}}
   - {at: 2s, readdress: node2}

@@ -2,6 +2,7 @@ about: |-
   Given masters that have just won their election,
   when each of them is cut off, paused or killed at that moment,
   then the next one has every committed entry, and the last one serves clients.
+defaults: bare
 nodes: 5
 tuning: {election-timeout-min: 300ms, election-timeout-max: 600ms, heartbeat: 50ms}
 clients: 100/s

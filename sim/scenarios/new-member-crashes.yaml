@@ -2,6 +2,7 @@ about: |-
   Given a new member that is receiving its first snapshot,
   when it loses power in the middle, twice, and right after the end,
   then it starts over, never serves or votes with an incomplete state, and catches up.
+defaults: bare
 joiners: [node3]
 replicas: 3
 tuning: {log-retain: 1B, log-min: 1B}

@@ -1,6 +1,7 @@
 about: |-
   Given a group of five from the configuration file, in which one machine is lost and another is declared lost,
   when a third is replaced, then the new node becomes ready, although it stays a learner: its vote would make four (from --access 85).
+defaults: bare
 nodes: 5
 tuning: {replace-after: 1s}
 steps:

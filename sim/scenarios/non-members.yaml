@@ -2,6 +2,7 @@ about: |-
   Given peers that are not members, some of which claim to belong to the cluster,
   when they connect to every node, send random, damaged and replayed frames, and leave,
   then no node crashes, no master changes, clients are served, and nothing is left behind.
+defaults: bare
 clients: 50/s
 steps:
   - {at: 500ms, non-members: {node: master of 0, count: 4, for: 7s}}

@@ -2,6 +2,7 @@ about: |-
   Given a slave whose replica is too old for the log of its master,
   when it loses power while a snapshot is replacing the replica, and then reaches no other node,
   then it still has the old replica, and serves local reads from it.
+defaults: bare
 tuning: {log-retain: 1B, log-min: 1B}
 disk: 200us..2ms
 clients: {rate: 200/s, keys: 300}

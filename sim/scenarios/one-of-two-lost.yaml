@@ -2,6 +2,7 @@ about: |-
   Given a node that a second one has joined, which is then down for a moment,
   when the first one is lost permanently, and an operator recovers the cluster,
   then the second one has every acknowledged write.
+defaults: bare
 nodes: 2
 replicas: 3
 joiners: [node2]

@@ -2,6 +2,7 @@ about: |-
   Given two nodes on one machine and a third on another, and writes that have continued while the third was down,
   when it is back but slow, and the first machine is lost just after a write, and an operator recovers the cluster,
   then the third node has that write.
+defaults: bare
 nodes: 3
 replicas: 3
 zones:

@@ -2,6 +2,7 @@ about: |-
   Given three nodes, where nothing that the master sends to one slave arrives any more, while everything else does,
   when this lasts permanently,
   then the master stays, and from the fifth second on clients of every node are served: the third node relays the slave's connection.
+defaults: bare
 circuit-relay: true
 clients: {rate: 30/s, timeout: 4s}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given ten times more requests than the master can serve, for three seconds,
   when the load returns to normal,
   then all rejected requests have changed nothing, and the cluster responds at once: it has fully recovered from the overload.
+defaults: bare
 tuning: {requests-max: 50}
 clients: {rate: 1000/s, keys: 50, timeout: 500ms..1s}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given two nodes that can never reach each other, where one is the master of a partition and the other has a replica or none,
   when clients send requests to the other one,
   then they are served over a connection that a third node relays.
+defaults: bare
 nodes: 4
 replicas: 3
 partitions: 2

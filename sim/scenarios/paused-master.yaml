@@ -2,6 +2,7 @@ about: |-
   Given a master that is paused for longer than every timeout (a long garbage collection, a migrated virtual machine),
   when it continues and is immediately queried for a value that was written meanwhile,
   then it responds with the new value or not at all: it does not trust its own clock (etcd 3.5, Jepsen 2022).
+defaults: bare
 clients: 50/s
 steps:
   - at: 1s

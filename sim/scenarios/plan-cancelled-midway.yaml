@@ -2,6 +2,7 @@ about: |-
   Given a running plan,
   when an operator cancels it, once while scaling up and once while scaling down,
   then the cluster returns to its previous number of partitions, and accepts the next plan.
+defaults: bare
 partitions: 2
 clients: {rate: 100/s, keys: 50, retries: 2}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given a slave that is lost and not replaced,
   when partitions should merge, for which all replicas are needed,
   then the plan waits for it, is aborted after its time limit, and leaves the number of partitions unchanged.
+defaults: bare
 partitions: 4
 tuning: {plan-patience: 5s}
 clients: {rate: 50/s, keys: 50, retries: 2}

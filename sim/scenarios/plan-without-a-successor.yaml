@@ -2,6 +2,7 @@ about: |-
   Given a file that places five replicas, and two machines that were declared lost, one of which is replaced,
   when a plan for more partitions waits for the other one's successor,
   then it is aborted after its time limit, although a learner is waiting for its vote.
+defaults: bare
 nodes: 5
 tuning: {replace-after: 1s, plan-patience: 5s}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given authenticated peers that send garbage,
   when it arrives on every channel and in both directions,
   then no node crashes or acts on it: the connection is closed, and the cluster continues.
+defaults: bare
 clients: 50/s
 network: {corrupt: 1/2000}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given logs that are truncated at once, and states that are stored some turns after their entries were applied,
   when all nodes repeatedly lose power in the middle of writes,
   then no log was truncated beyond the state on the disk: every acknowledged write is there.
+defaults: bare
 partitions: 2
 tuning: {log-retain: 1B, log-min: 1B}
 clients: {rate: 300/s, keys: 50, deletes: 1}

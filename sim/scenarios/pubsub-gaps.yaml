@@ -2,6 +2,7 @@ about: |-
   Given publishers and subscribers on three nodes,
   when a node learns of subscriptions late, and later publishes while it is cut off, crashes and returns,
   then every missed message is followed by a gap.
+defaults: bare
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms}
 duration: 12s
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given publishers and subscribers on three nodes and on two members without replicas,
   when frames are lost, duplicated and reordered, and a node pauses, while all connections stay open,
   then every guaranteed message arrives, once and in order.
+defaults: bare
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms}
 duration: 4s
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given five nodes that each reach only node4 (Omni-Paxos: the quorum-loss case),
   when the master has lost its majority and node4 is the only node that still reaches one,
   then node4 becomes the master, and writes continue through it.
+defaults: bare
 nodes: 5
 clients: 50/s
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given a single node with all data,
   when its disk cannot be read for a moment,
   then requests fail for that time, and no longer.
+defaults: bare
 nodes: 1
 tuning: {value-cache: 0B, lazy-flush: 1ms}
 clients: {rate: 50/s, retries: 2}

@@ -2,6 +2,7 @@ about: |-
   Given two replicas of a partition,
   when the second one cannot be read for a moment,
   then it receives its state again from the first.
+defaults: bare
 nodes: 2
 replicas: 2
 tuning: {value-cache: 0B, lazy-flush: 1ms}

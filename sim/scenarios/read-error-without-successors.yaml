@@ -2,6 +2,7 @@ about: |-
   Given a master whose slaves cannot keep up at the moment,
   when its own disk cannot be read for a while,
   then requests fail for that time, and no replica is lost.
+defaults: bare
 tuning: {value-cache: 0B, lazy-flush: 1ms}
 clients: {rate: 50/s, retries: 2}
 steps:

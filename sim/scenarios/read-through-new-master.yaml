@@ -2,6 +2,7 @@ about: |-
   Given a value that was acknowledged just before the master died,
   when a client reads it through the new master as soon as that has won,
   then it responds with that value, but only after it has committed an entry of its own term.
+defaults: bare
 clients: {rate: 100/s, keys: 3}
 steps:
   - at: 1980ms

@@ -2,6 +2,7 @@ about: |-
   Given a hidden node that was away while the only public node was admitted,
   when it returns, and can connect to no member of its own map,
   then it takes the public node's map after a minute, and is relayed.
+defaults: bare
 nodes: 4
 replicas: 3
 late: [node4]

@@ -2,6 +2,7 @@ about: |-
   Given nine members in three replica groups, under load,
   when one leaves, so that its group is dissolved, and the coordinator crashes while replicas move, and then two join,
   then there are three groups again, and those without a left-over member have one master each.
+defaults: bare
 nodes: 11
 auto: true
 replicas: 3

@@ -2,6 +2,7 @@ about: |-
   Given connections that are repeatedly reset with frames in flight,
   when that happens to every pair of nodes,
   then appends, responses and forwarded requests are sent again, and each write is applied once.
+defaults: bare
 clients: {rate: 200/s, retries: 1}
 network: {loss: 1/300}
 steps:

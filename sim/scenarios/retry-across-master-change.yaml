@@ -2,6 +2,7 @@ about: |-
   Given writes whose master dies after it has committed them and before it has responded,
   when the node that took the request sends them to the next master with the same number,
   then each is applied once, and the client gets the first result.
+defaults: bare
 partitions: 2
 clients: {rate: 100/s, keys: 12, timeout: 5s..10s, retries: 2}
 steps:

@@ -1,6 +1,7 @@
 about: |-
   Given groups that grow from one voter to three, when operators revoke a learner just before its promotion,
   and the master restarts, then the revocation is rejected at first: the revoked node would be one of two voters.
+defaults: bare
 joiners: [node2, node3]
 replicas: 3
 disk: 20ms..40ms

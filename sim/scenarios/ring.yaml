@@ -2,6 +2,7 @@ about: |-
   Given five nodes that each reach a different majority (Jepsen's majorities ring),
   when two of them do not reach the master,
   then nodes that do reach it decline to vote for them, and the master stays.
+defaults: bare
 nodes: 5
 clients: 50/s
 steps:

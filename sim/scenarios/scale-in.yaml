@@ -2,6 +2,7 @@ about: |-
   Given three nodes with default settings under load, which grow to seven,
   when the four oldest are stopped gracefully, each when the previous one has exited, and their disks are discarded,
   then every group keeps its quorum, and no write is lost.
+defaults: bare
 replicas: 3
 partitions: 4
 clients: {rate: 10/s, retries: 2}

@@ -2,6 +2,7 @@ about: |-
   Given a running plan,
   when the coordinator dies each time its log has a command of the plan: split, seal, join, merged, finish,
   then the next coordinator continues from there, because every decision is in the map.
+defaults: bare
 nodes: 5
 partitions: 4
 replicas: 3

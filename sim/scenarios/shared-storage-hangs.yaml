@@ -2,6 +2,7 @@ about: |-
   Given a cluster with all its disks on one storage system, which hangs for ten seconds and is very slow for another ten,
   when clients write,
   then no mastership moves, because no other node would be better, and writes continue as soon as the storage works.
+defaults: bare
 partitions: 4
 disk: 300us..300us
 clients: {rate: 100/s, keys: 50, timeout: 4s..5s}

@@ -2,6 +2,7 @@ about: |-
   Given a slave that was away while a value was replaced,
   when it is back and receives its master's heartbeats, but takes seconds to catch up,
   then the response to a local read states the age of the value, not the time since the last heartbeat.
+defaults: bare
 partitions: 1
 network: {delay: 100ms}
 tuning: {append-entries-max: 1, inflight-appends-max: 1}

@@ -2,6 +2,7 @@ about: |-
   Given a slave that is away for so long that partitions merged without it,
   when it is back and the master is lost at once,
   then it uses none of its old data, receives the state again, and no write is lost.
+defaults: bare
 partitions: 4
 tuning: {plan-patience: 10s, replace-after: 3s}
 clients: {rate: 50/s, keys: 30, retries: 3}

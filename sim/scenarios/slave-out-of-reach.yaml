@@ -2,6 +2,7 @@ about: |-
   Given five nodes and three replicas, one of them on a node that runs but can never be reached by its master,
   when the network is not repaired, and another of the three machines is lost later,
   then the replica has been created on another node meanwhile, and writes continue.
+defaults: bare
 nodes: 5
 replicas: 3
 tuning: {replace-after: 1s}

@@ -2,6 +2,7 @@ about: |-
   Given a slave that is not replaced, and logs that are truncated at once,
   when it is away during a split and comes back,
   then snapshots bring it both halves, and only then can they merge again.
+defaults: bare
 tuning: {log-retain: 1B, log-min: 1B}
 clients: {rate: 200/s, keys: 200, retries: 2}
 steps:

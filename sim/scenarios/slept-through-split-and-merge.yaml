@@ -2,6 +2,7 @@ about: |-
   Given logs that are truncated at once, and replicas that are replaced when a node is away for a second,
   when a node is away while its partitions move to others, split, merge and split again,
   then its old data are obsolete when it comes back: it deletes them, and receives its new partitions as snapshots.
+defaults: bare
 nodes: 4
 partitions: 2
 replicas: 3

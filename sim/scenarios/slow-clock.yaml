@@ -2,6 +2,7 @@ about: |-
   Given clocks that run at half and at twice the normal speed, and one that jumps,
   when the master changes,
   then elections end and no read is stale: nothing depends on the agreement of clocks.
+defaults: bare
 nodes: 5
 clocks: {node1: {drift: -500000ppm}, node2: {drift: 1000000ppm}}
 clients: 50/s

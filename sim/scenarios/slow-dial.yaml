@@ -2,6 +2,7 @@ about: |-
   Given a node whose link to the only replica is slow, and whose connection has just been reset,
   when a write times out while the node is reconnecting,
   then its outcome is unknown, because the write is sent once the node is connected, and takes effect.
+defaults: bare
 nodes: 2
 groups: [[node1]]
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given a slave whose disk is a hundred times slower than its memory,
   when successive masters overwrite the same entries of its log while the first write is still in progress (etcd: async storage writes, append A-B-A),
   then the completion of the first flush does not confirm the later entries.
+defaults: bare
 tuning: {election-timeout-min: 300ms, election-timeout-max: 600ms, heartbeat: 50ms, append-entries-max: 2}
 network: {cut-noticed: 50ms}
 clients: {rate: 200/s, keys: 3}

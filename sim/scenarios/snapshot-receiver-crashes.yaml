@@ -2,6 +2,7 @@ about: |-
   Given a slave that is installing a snapshot,
   when it loses power in the middle, twice, and right after the end,
   then it starts over, never serves or votes with an incomplete state, and catches up.
+defaults: bare
 tuning: {log-retain: 1B, log-min: 1B}
 disk: 200us..2ms
 clients: {rate: 200/s, keys: 300}

@@ -2,6 +2,7 @@ about: |-
   Given a slave that is installing a snapshot,
   when the master that sends it dies in the middle, and the only other replica takes over,
   then the slave receives the state of the new master and catches up.
+defaults: bare
 nodes: 5
 tuning: {log-retain: 1B, log-min: 1B}
 network: {bandwidth: 100kB/s}

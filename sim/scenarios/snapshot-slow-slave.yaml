@@ -2,6 +2,7 @@ about: |-
   Given logs that are truncated at once,
   when a slave was away for thousands of writes,
   then it receives a snapshot and the log after it, and catches up while writes continue.
+defaults: bare
 tuning: {log-retain: 1B, log-min: 1B}
 clients: {rate: 200/s, keys: 200, deletes: 1}
 steps:

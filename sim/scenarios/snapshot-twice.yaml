@@ -2,6 +2,7 @@ about: |-
   Given a slave that has just installed a snapshot,
   when it falls behind again at once and soon needs a second one (etcd 18055),
   then it has the state of the second one, and its log continues from there.
+defaults: bare
 tuning: {log-retain: 1B, log-min: 1B}
 clients: {rate: 200/s, keys: 100}
 steps:

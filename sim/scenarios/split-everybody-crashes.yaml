@@ -2,6 +2,7 @@ about: |-
   Given three nodes, the first of which has just split its replica,
   when all lose power at once, and again at the next split,
   then nodes that had the right half still have it, and the others create the same one.
+defaults: bare
 clients: {rate: 100/s, keys: 50, retries: 2}
 steps:
   - {at: 1s, scale: 4}

@@ -2,6 +2,7 @@ about: |-
   Given partitions that split,
   when a master loses power as soon as the split is in its log, is known to be committed, or has been carried out,
   then the right half has one state, and a single first master or another one after an election.
+defaults: bare
 clients: {rate: 100/s, keys: 50, retries: 2}
 steps:
   - {at: 1s, scale: 8}

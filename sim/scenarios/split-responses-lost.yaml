@@ -2,6 +2,7 @@ about: |-
   Given clients whose writes take effect, but whose node does not receive the results,
   when the partition splits before the node retries,
   then the right half knows which writes were applied before the split, and applies none twice.
+defaults: bare
 clients: {rate: 300/s, keys: 12, sets: 3, deletes: 1, gets: 2, timeout: 3s..5s}
 steps:
   - {at: 700ms, isolate: {node: node2, direction: in}}

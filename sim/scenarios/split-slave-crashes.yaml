@@ -2,6 +2,7 @@ about: |-
   Given partitions that split,
   when one slave after the other dies before, during and after the split of its replica, or its disk stalls,
   then it finds the split in its log, and carries it out once.
+defaults: bare
 partitions: 2
 clients: {rate: 100/s, keys: 50, retries: 2}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given five nodes with nearly equal election timeouts, links slower than their differences, and clocks that drift,
   when the master dies again and again,
   then elections end: votes do not stay split for ever.
+defaults: bare
 nodes: 5
 tuning: {election-timeout-min: 1s, election-timeout-max: 1s}
 network: {delay: 20ms, jitter: 5ms}

@@ -2,6 +2,7 @@ about: |-
   Given partitions that were created by a split while one of their members was down,
   when the others continue without it, and another member is lost without which one of these partitions has no quorum,
   then the first member comes back and votes in a partition that it never had.
+defaults: bare
 nodes: 4
 replicas: 3
 partitions: 1

@@ -2,6 +2,7 @@ about: |-
   Given an isolated master that has not noticed that the others have a new master and a newer value,
   when a slave's disk is rolled back to the old term, and the old master sees that confirmed entries are missing,
   then that slave's replies confirm no read, so the old value is not returned.
+defaults: bare
 network: {cut-noticed: 30s}
 clocks: {node1: {drift: -800000ppm}}
 tuning: {probe-interval: 10s}

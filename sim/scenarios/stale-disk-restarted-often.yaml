@@ -2,6 +2,7 @@ about: |-
   Given an old copy of a slave's disk, and a member that never learned how far the slave's disk was,
   when the slave is started with that copy, and a supervisor restarts it each time another member rejects it,
   then the records that it writes at each start do not make up for the missing ones: it is rejected every time.
+defaults: bare
 nodes: 5
 steps:
   - {at: 100ms, image: {node: node3, as: old}}

@@ -2,6 +2,7 @@ about: |-
   Given an old copy of a slave's disk,
   when the slave is started with it after many more writes,
   then this is detected: the node stops and says why, and never votes without the entries that it has lost.
+defaults: bare
 clients: 100/s
 steps:
   - at: 1s

@@ -2,6 +2,7 @@ about: |-
   Given a slave that has acknowledged some writes, while no other node has learned how far its disk is,
   when its disk is rolled back to the state before them,
   then its master notices that the entries are missing, counts none of them, and sends it the state again.
+defaults: bare
 tuning: {probe-interval: 10s}
 steps:
   - {at: 1s, image: {node: node3, as: old}}

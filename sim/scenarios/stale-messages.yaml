@@ -2,6 +2,7 @@ about: |-
   Given a recording of everything that node1 sends as master, and of the responses,
   when it is delivered a second time, seconds later, after the mastership has changed twice,
   then no vote, acknowledgement or append of an old term has any effect.
+defaults: bare
 clients: {rate: 50/s, keys: 2}
 steps:
   - {at: 1s, replay: {from: node1, to: node2, for: 1s, delay: 5s}}

@@ -2,6 +2,7 @@ about: |-
   Given a master whose disk stalls, so that no flush completes,
   when clients write,
   then the disks of its two slaves form the majority, or another master takes over; no write is acknowledged too early.
+defaults: bare
 clients: {rate: 50/s, timeout: 2s..5s}
 steps:
   - at: 2s

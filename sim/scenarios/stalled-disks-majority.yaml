@@ -2,6 +2,7 @@ about: |-
   Given two of three nodes whose disks stall,
   when clients write,
   then no write is acknowledged, because no majority has it on disk; writes continue as soon as the disks do.
+defaults: bare
 steps:
   - at: 1s
     set: {key: k, value: before, through: node1, answer: ok}

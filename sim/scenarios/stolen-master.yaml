@@ -1,6 +1,7 @@
 about: |-
   Given a master that is stolen, when it is revoked while it is cut off, and then ignores the rejections,
   then it is sent nothing else, its clients get no stale read and no acknowledged write, and an invited machine takes its name.
+defaults: bare
 nodes: 4
 replicas: 3
 clients: 20/s

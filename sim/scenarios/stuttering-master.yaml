@@ -2,6 +2,7 @@ about: |-
   Given a master whose process stops for 700 ms of each second, which is too short for an election,
   when clients write,
   then it gives its masterships away, and does not get them back while that continues.
+defaults: bare
 partitions: 2
 clients: {rate: 50/s, keys: 50, timeout: 4s..5s}
 steps:

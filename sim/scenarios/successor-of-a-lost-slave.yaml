@@ -2,6 +2,7 @@ about: |-
   Given replicas that the configuration file places, and two machines that are lost with their disks, one after the other,
   when each is declared lost, the first before and the second after its successor has started with the same name,
   then the successors get the replicas, and the third machine can be lost as well.
+defaults: bare
 nodes: 3
 partitions: 2
 clients: {rate: 20/s, retries: 2}

@@ -2,6 +2,7 @@ about: |-
   Given five nodes and three replicas,
   when a machine is lost, and the node that should take over runs but can never reach the masters,
   then another node takes over, and another machine can be lost.
+defaults: bare
 nodes: 5
 replicas: 3
 tuning: {replace-after: 1s}

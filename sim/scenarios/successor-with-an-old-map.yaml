@@ -2,6 +2,7 @@ about: |-
   Given two partitions that are being merged, and slaves that the coordinator's decision has not reached,
   when their master dies as soon as its log has the command to absorb the right one, and one of these slaves becomes master,
   then the new master waits for a newer map, and does not split the partition again.
+defaults: bare
 nodes: 5
 partitions: 2
 groups: [[node3, node4, node5]]

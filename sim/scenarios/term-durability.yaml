@@ -2,6 +2,7 @@ about: |-
   Given masters that are replaced again and again,
   when a node that has just won or lost a mastership loses power and restarts at once,
   then it never acts in a term older than its last one: the term is on the disk before any message of that term is sent.
+defaults: bare
 tuning: {election-timeout-min: 300ms, election-timeout-max: 600ms, heartbeat: 50ms}
 clients: 50/s
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given a busy master that replicates to twelve peers, and an election timeout of only six heartbeat intervals,
   when it throttles its heartbeats, and its process pauses for less than half an election timeout,
   then no slave replaces it.
+defaults: bare
 nodes: 13
 partitions: 8
 groups:

@@ -1,5 +1,6 @@
 about: |-
   Given a node that gets no response to its request for a token, when it retries after the token's revocation, then the token stays revoked.
+defaults: bare
 steps:
   - at: 1s
     lose-frames: {to: node2, channel: cluster, for: 3s}

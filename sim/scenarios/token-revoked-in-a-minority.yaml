@@ -1,6 +1,7 @@
 about: |-
   Given a partition whose nodes are cut off from the coordinator, when a token is revoked,
   then the partition keeps serving, and the revocation is confirmed only once the partition has heard of it.
+defaults: bare
 nodes: 6
 partitions: 2
 groups: [[node1, node2, node3], [node4, node5, node6]]

@@ -1,6 +1,7 @@
 about: |-
   Given a slave that gets entries but no news of the map, and has no vote on it, when a token is revoked,
   then the slave serves the token neither from its own replica nor through the master.
+defaults: bare
 nodes: 4
 steps:
   - at: 500ms

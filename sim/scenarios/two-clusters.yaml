@@ -2,6 +2,7 @@ about: |-
   Given a bootstrap member that is started again without its disk, and so bootstraps a second cluster,
   when the old members dial its address, except one that cannot reach it,
   then all nodes of both clusters say so for as long as both run, and the old members stop saying it once it is gone.
+defaults: bare
 nodes: 4
 replicas: 3
 joiners: [node2, node3, node4]

@@ -2,6 +2,7 @@ about: |-
   Given two nodes behind different NAT routers, and a public one,
   when the public one restarts,
   then all three replicas are current before and afterwards, and every node says that none may fail.
+defaults: bare
 replicas: 3
 partitions: 2
 clients: 10/s

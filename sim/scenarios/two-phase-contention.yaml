@@ -2,6 +2,7 @@ about: |-
   Given a participant that gets its commits late, and may use only three revisions under a lock,
   when clients read and write single keys among transactions across partitions,
   then nothing gets past a lock.
+defaults: bare
 partitions: 2
 groups: [[node1, node2, node3], [node2, node3, node1]]
 turn: 200us

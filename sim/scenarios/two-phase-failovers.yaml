@@ -2,6 +2,7 @@ about: |-
   Given transactions across partitions,
   when a participant or the coordinator fails after each phase, and then all nodes lose power,
   then the history is strictly serializable, and no lock remains.
+defaults: bare
 partitions: 2
 groups: [[node1, node2, node3], [node2, node3, node1]]
 turn: 200us

@@ -2,6 +2,7 @@ about: |-
   Given a commit record,
   when the commit for a participant is lost, first briefly and then for longer than any timeout of a batch,
   then the participant keeps its lock and the coordinator the effects, until the commit arrives.
+defaults: bare
 partitions: 2
 groups: [[node1, node2, node3], [node2, node3, node1]]
 turn: 200us

@@ -2,6 +2,7 @@ about: |-
   Given a participant that is locked, and keeps its quorum,
   when the coordinator's partition loses its quorum permanently, and is recovered,
   then no lock remains, and later transactions are strictly serializable.
+defaults: bare
 nodes: 4
 partitions: 2
 groups: [[node1, node2, node3], [node4, node3, node2]]

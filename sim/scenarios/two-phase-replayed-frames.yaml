@@ -2,6 +2,7 @@ about: |-
   Given transactions across partitions,
   when requests arrive again during and after their batch, and prepares and commits under later locks,
   then each transaction is applied once, and the locks of late prepares are aborted.
+defaults: bare
 partitions: 2
 groups: [[node1, node2, node3], [node2, node3, node1]]
 turn: 200us

@@ -2,6 +2,7 @@ about: |-
   Given partitions that are locked most of the time,
   when they are split,
   then each split waits for a release, and the plan completes.
+defaults: bare
 nodes: 1
 partitions: 2
 disk: 10ms..20ms

@@ -2,6 +2,7 @@ about: |-
   Given a write that a cut-off master has appended to its log,
   when the client gets a response,
   then the outcome is unknown, never "unchanged"; if the same client retries, only one value is there in the end.
+defaults: bare
 steps:
   - at: 1s
     isolate: node1

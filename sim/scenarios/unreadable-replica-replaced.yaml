@@ -2,6 +2,7 @@ about: |-
   Given four nodes and three replicas, some of them on a disk that can no longer be read,
   when partitions are merged, for which all replicas have to respond,
   then other nodes have got these replicas meanwhile, and the plan waits for nothing.
+defaults: bare
 nodes: 4
 replicas: 3
 partitions: 4

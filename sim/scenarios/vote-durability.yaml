@@ -2,6 +2,7 @@ about: |-
   Given elections with close rivals,
   when voters lose power right after sending their vote, restart within a fraction of a millisecond, and are asked again in the same term,
   then none votes twice in a term: a vote is on the disk before it is sent.
+defaults: bare
 nodes: 5
 tuning: {election-timeout-min: 300ms, election-timeout-max: 320ms, heartbeat: 50ms}
 network: {delay: 2ms, jitter: 5ms}

@@ -2,6 +2,7 @@ about: |-
   Given a cluster that gives the vote of a lost machine to another one,
   when that one is lost as well before it can vote,
   then a third one gets the vote, both can be declared lost, and the cluster survives another loss.
+defaults: bare
 nodes: 6
 late: [node5, node6]
 replicas: 3

@@ -2,6 +2,7 @@ about: |-
   Given a slave that has lost its disk,
   when it comes back with the same name, and then another node dies,
   then it is a new peer without a vote: a single node that has the data is no majority of three, and no write is lost.
+defaults: bare
 steps:
   - at: 1s
     set: {key: k, value: acknowledged, through: node1, answer: ok}

@@ -2,6 +2,7 @@ about: |-
   Given write-backs that take many turns,
   when partitions split and merge, a state cannot be read, and a node stops meanwhile,
   then each write-back is committed before the next state, or is dropped with its state.
+defaults: bare
 tuning: {write-back-bytes-per-ms: 1, lazy-flush: 200ms, value-cache: 0B}
 clients: {rate: 150/s, keys: 60}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given a copy of node2's disk,
   when node3 is started with it,
   then node3 stops at once, because the data belong to another node.
+defaults: bare
 clients: 50/s
 steps:
   - at: 2s

@@ -1,6 +1,7 @@
 about: |-
   Given six nodes in three zones, one of them slow, when partitions merge, so that several voters of a group move at once,
   then no step gives one zone a majority of the voters.
+defaults: bare
 nodes: 6
 partitions: 4
 replicas: 3

@@ -2,6 +2,7 @@
 name: seed 1007
 about: |-
   Drawn by the nemesis.
+defaults: bare
 nodes: 4
 tuning: {heartbeat: 20ms, election-timeout-min: 100ms, election-timeout-max: 200ms, probe-interval: 1s, probe-timeout: 500ms, log-retain: 1B, log-min: 300B, lazy-flush: 0s, inflight-appends-max: 64, append-entries-max: 1}
 network: {delay: 258us, jitter: 1ms, tail: 1/299, tail-max: 1462ms, drop: 1/417, duplicate: 1/279, cut-noticed: 3739ms}

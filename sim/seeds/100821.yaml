@@ -2,6 +2,7 @@
 name: seed 100821
 about: |-
   Drawn by the nemesis.
+defaults: bare
 nodes: 5
 tuning: {heartbeat: 50ms, election-timeout-min: 150ms, election-timeout-max: 300ms, probe-interval: 400ms, probe-timeout: 100ms, lazy-flush: 20ms, inflight-appends-max: 1, append-entries-max: 1}
 network: {delay: 414us, jitter: 1ms, tail: 1/194, tail-max: 3171ms, drop: 1/703, duplicate: 1/112, bandwidth: 119kB/s, cut-noticed: 2119ms}

@@ -2,6 +2,7 @@
 name: seed 1023
 about: |-
   Drawn by the nemesis.
+defaults: bare
 nodes: 4
 partitions: 8
 tuning: {heartbeat: 20ms, election-timeout-min: 60ms, election-timeout-max: 180ms, probe-interval: 1s, probe-timeout: 500ms, lazy-flush: 20ms, inflight-appends-max: 1, append-entries-max: 64}

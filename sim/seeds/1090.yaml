@@ -2,6 +2,7 @@
 name: scaling 1090
 about: |-
   Replicas absorbed their right neighbour with different sessions: commands after its seal had raised the sessions' floors.
+defaults: bare
 nodes: 4
 partitions: 2
 replicas: 2

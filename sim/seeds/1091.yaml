@@ -2,6 +2,7 @@
 name: seed 1091
 about: |-
   Drawn by the nemesis.
+defaults: bare
 partitions: 4
 tuning: {heartbeat: 50ms, election-timeout-min: 500ms, election-timeout-max: 1500ms, probe-interval: 400ms, probe-timeout: 100ms, log-retain: 1B, log-min: 300B, lazy-flush: 200ms, inflight-appends-max: 64, append-entries-max: 1}
 network: {delay: 72us, jitter: 20us, tail: 1/24, tail-max: 3790ms, cut-noticed: 2029ms}

@@ -2,6 +2,7 @@
 name: collections 1093
 about: |-
   Clients use collections and blocking commands.
+defaults: bare
 nodes: 2
 replicas: 1
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms}

@@ -2,6 +2,7 @@
 name: shrunk 11003261
 about: |-
   Given the scenario of seed 11003261, reduced from 1557 events to what breaks liveness; then: after healing, a write through node3 was not acknowledged within 25 s
+defaults: bare
 nodes: 5
 tuning: {heartbeat: 100ms, election-timeout-min: 500ms, election-timeout-max: 1s, probe-interval: 500ms, probe-timeout: 200ms, reconnect-interval: 2s, replace-after: 3s, plan-patience: 2s, small-partition-bytes: 1, lazy-flush: 200ms}
 network: {delay: 337us, jitter: 200us, cut-noticed: 100ms}

@@ -2,6 +2,7 @@
 name: shrunk 11003402
 about: |-
   Given the scenario of seed 11003402, reduced from 600 events to what breaks liveness; then: after healing, a write through node3 was not acknowledged within 25 s
+defaults: bare
 nodes: 4
 tuning: {heartbeat: 100ms, election-timeout-min: 500ms, election-timeout-max: 1s, probe-interval: 500ms, probe-timeout: 200ms, reconnect-interval: 2s, replace-after: 1s, plan-patience: 5s, lazy-flush: 200ms}
 joiners: [node4]

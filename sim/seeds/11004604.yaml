@@ -2,6 +2,7 @@
 name: shrunk 11004604
 about: |-
   Given the scenario of seed 11004604, reduced from 146 events to what breaks liveness; then: after healing, a write through node3 was not acknowledged within 25 s
+defaults: bare
 nodes: 5
 replicas: 3
 tuning: {heartbeat: 100ms, election-timeout-min: 500ms, election-timeout-max: 1s, probe-interval: 500ms, probe-timeout: 200ms, reconnect-interval: 2s, replace-after: 300ms, plan-patience: 2s, lazy-flush: 2s}

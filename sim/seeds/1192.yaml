@@ -2,6 +2,7 @@
 name: collections 1192
 about: |-
   Clients use collections and blocking commands.
+defaults: bare
 partitions: 2
 replicas: 3
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, plan-patience: 10s, lazy-flush: 20ms, commit-delay-max: 4ms, thrifty-delay: 25ms, value-cache: 1500B, inflight-appends-max: 2, append-entries-max: 64, scrub-interval: 3500ms, scrub-rate: 268435456}

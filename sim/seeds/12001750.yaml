@@ -2,6 +2,7 @@
 name: shrunk 12001750
 about: |-
   Given the scenario of seed 12001750, reduced from 170 events to what breaks plan; then: 136 s after a healed cluster was asked for 1 partitions (accepted), by the map of node1, the plan from 4 to 1 partitions is still running, with 4 of them
+defaults: bare
 partitions: 4
 replicas: 3
 tuning: {heartbeat: 100ms, election-timeout-min: 500ms, election-timeout-max: 1s, probe-interval: 500ms, probe-timeout: 200ms, reconnect-interval: 2s, replace-after: 1s, plan-patience: 5s, small-partition-bytes: 1, lazy-flush: 20ms}

@@ -2,6 +2,7 @@
 name: shrunk 12006388
 about: |-
   Given the scenario of seed 12006388, reduced from 405 events to what breaks liveness; then: after healing, a write through node2 was not acknowledged within 25 s
+defaults: bare
 nodes: 4
 tuning: {heartbeat: 100ms, election-timeout-min: 500ms, election-timeout-max: 1s, probe-interval: 500ms, probe-timeout: 200ms, reconnect-interval: 2s, replace-after: 300ms, plan-patience: 5s, small-partition-bytes: 1, log-retain: 1B, log-min: 1B, lazy-flush: 20ms}
 network: {delay: 415us, jitter: 20us, cut-noticed: 100ms}

@@ -2,6 +2,7 @@
 name: collections 1232
 about: |-
   Clients use collections and blocking commands.
+defaults: bare
 replicas: 3
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms}
 store: {workloads: [queues], rate: 30/s, timeout: 200ms..4s}

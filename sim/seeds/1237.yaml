@@ -2,6 +2,7 @@
 name: losses 1237
 about: |-
   A voter on the map was retired, and crashed before its state was deleted. Created again, it applied the whole log to the newer map that it found on its disk.
+defaults: bare
 nodes: 5
 partitions: 4
 replicas: 3

@@ -2,6 +2,7 @@
 name: shrunk 13000874
 about: |-
   Given the scenario of seed 13000874, reduced from 98 events to what breaks safety; then: 63 s after healing, partition 0 has 3 copies, but there are members for 4
+defaults: bare
 nodes: 5
 tuning: {heartbeat: 100ms, election-timeout-min: 500ms, election-timeout-max: 1s, probe-interval: 500ms, probe-timeout: 200ms, reconnect-interval: 2s, replace-after: 3s, plan-patience: 5s, small-partition-bytes: 1, log-retain: 1B, log-min: 300B, lazy-flush: 200ms}
 network: {delay: 95us, jitter: 200us, cut-noticed: 100ms}

@@ -2,6 +2,7 @@
 name: shrunk 13006943
 about: |-
   Given the scenario of seed 13006943, reduced from 268 events to what breaks commands; then: 60.3 s after healing, "leave node2" through node3 was answered "done": by the map of node1, node2 is still a member, and is not leaving
+defaults: bare
 nodes: 6
 partitions: 4
 replicas: 5

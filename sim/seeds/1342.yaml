@@ -2,6 +2,7 @@
 name: scaling 1342
 about: |-
   A partition had to move and to split at the same time, and each of the two waited for the other.
+defaults: bare
 replicas: 3
 tuning: {heartbeat: 20ms, election-timeout-min: 60ms, election-timeout-max: 120ms, probe-interval: 400ms, probe-timeout: 100ms, replace-after: 3s, plan-patience: 30s, log-retain: 1B, log-min: 1kB, lazy-flush: 200ms, inflight-appends-max: 2, append-entries-max: 1}
 network: {delay: 175us, jitter: 200us, tail: 1/25, tail-max: 2580ms, cut-noticed: 4431ms}

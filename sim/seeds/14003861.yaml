@@ -2,6 +2,7 @@
 name: shrunk 14003861
 about: |-
   Given the scenario of seed 14003861, reduced from 234 events to what breaks liveness; then: after healing, a write through node2 was not acknowledged within 25 s
+defaults: bare
 nodes: 5
 replicas: 2
 tuning: {heartbeat: 100ms, election-timeout-min: 500ms, election-timeout-max: 1s, probe-interval: 500ms, probe-timeout: 200ms, reconnect-interval: 2s, replace-after: 300ms, plan-patience: 2s, log-retain: 1B, log-min: 300B, lazy-flush: 200ms}

@@ -2,6 +2,7 @@
 name: job-queue 1420
 about: |-
   Workers run the jobs of a queue. With --small --segments.
+defaults: bare
 partitions: 2
 replicas: 3
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, replace-after: 300ms, plan-patience: 30s, lazy-flush: 20ms, commit-delay-max: 4ms, thrifty-delay: 10ms, value-cache: 4MiB, inflight-appends-max: 64, append-entries-max: 2, log-max: 2kB, uncommitted-bytes-max: 300, unrouted-bytes-max: 100, snapshot-installs-max: 2, turn-read-bytes-max: 30}

@@ -2,6 +2,7 @@
 name: job-queue 1529
 about: |-
   Workers run the jobs of a queue. With --circuit-relay --segments.
+defaults: bare
 nodes: 1
 partitions: 2
 replicas: 2

@@ -2,6 +2,7 @@
 name: collections 162
 about: |-
   An offer to a crashed process lapsed, and took the commands of its next process out of the line.
+defaults: bare
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms}
 store: {workloads: [queues], rate: 30/s, timeout: 200ms..1s}
 duration: 1500ms

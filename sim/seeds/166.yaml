@@ -2,6 +2,7 @@
 name: store 166
 about: |-
   A restarted replica that did not know the time yet returned a key 1.6 s after its end.
+defaults: bare
 nodes: 4
 partitions: 2
 replicas: 2

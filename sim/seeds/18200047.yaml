@@ -2,6 +2,7 @@
 name: edits 18200047
 about: |-
   Files and commands disagree, and the cluster follows the newest request.
+defaults: bare
 nodes: 5
 partitions: 4
 replicas: 1

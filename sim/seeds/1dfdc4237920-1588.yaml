@@ -2,6 +2,7 @@
 name: losses 1dfdc4237920-1588
 about: |-
   Machines are permanently lost, and replaced or not. With --zones --leases --small.
+defaults: bare
 nodes: 6
 partitions: 2
 replicas: 5

@@ -2,6 +2,7 @@
 name: edits 1dfdc4237920-1601
 about: |-
   Files and commands disagree, and the cluster follows the newest request. With --damage --small --segments.
+defaults: bare
 nodes: 4
 partitions: 4
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, reconnect-interval: 2s, scrub-interval: 3500ms, scrub-rate: 268435456}

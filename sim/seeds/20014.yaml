@@ -2,6 +2,7 @@
 name: deploys 20014
 about: |-
   Every node is replaced by one with a new name and an empty disk. With --moving --leases --small --segments.
+defaults: bare
 nodes: 4
 replicas: 3
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, clock-drift-percent-max: 20, probe-interval: 1s, probe-timeout: 500ms, replace-after: 300ms, log-retain: 1B, log-min: 1kB, lazy-flush: 1ms, commit-delay-max: 1ms, thrifty-delay: 50ms, value-cache: 1500B, inflight-appends-max: 2, inflight-bytes-max: 50, append-entries-max: 64}

@@ -2,6 +2,7 @@
 name: edits 2027-01-02-1095
 about: |-
   Files and commands disagree, and the cluster follows the newest request. With --untagged --damage --small --segments.
+defaults: bare
 nodes: 5
 replicas: 2
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, reconnect-interval: 2s, scrub-interval: 5500ms, scrub-rate: 268435456, locked-revisions: 3}

@@ -2,6 +2,7 @@
 name: losses 2027-01-02-1200
 about: |-
   Machines are permanently lost, and replaced or not. With --scaling --segments.
+defaults: bare
 nodes: 6
 partitions: 4
 replicas: 5

@@ -2,6 +2,7 @@
 name: scale-ins 2027-01-04-1325
 about: |-
   Every node is replaced by one with a new name and an empty disk. With --small --segments.
+defaults: bare
 replicas: 3
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, replace-after: 10s, log-retain: 1B, log-min: 300B, lazy-flush: 1ms, write-back-bytes-per-ms: 30, commit-delay-max: 1ms, thrifty-delay: 50ms, value-cache: 1500B, inflight-appends-max: 2, inflight-bytes-max: 50, append-entries-max: 64}
 network: {delay: 189us, jitter: 1ms, tail-max: 2117ms, loss: 1/1844, drop: 1/224, duplicate: 1/273, reorder: 1/53, corrupt: 1/600, cut-noticed: 2981ms}

@@ -2,6 +2,7 @@
 name: scaling 2044
 about: |-
   A member was lost before a split had taken place, and its replicas could not be moved to their desired placement.
+defaults: bare
 partitions: 8
 replicas: 2
 tuning: {heartbeat: 20ms, election-timeout-min: 100ms, election-timeout-max: 200ms, probe-interval: 1s, probe-timeout: 500ms, replace-after: 300ms, plan-patience: 30s, lazy-flush: 200ms, inflight-appends-max: 1, append-entries-max: 64}

@@ -2,6 +2,7 @@
 name: seed 207220
 about: |-
   Drawn by the nemesis.
+defaults: bare
 partitions: 4
 tuning: {heartbeat: 50ms, election-timeout-min: 150ms, election-timeout-max: 300ms, probe-interval: 1s, probe-timeout: 500ms, lazy-flush: 0s, inflight-appends-max: 2, append-entries-max: 64}
 network: {delay: 184us, jitter: 5ms, tail: 1/221, tail-max: 3485ms, loss: 1/320, duplicate: 1/326, cut-noticed: 3147ms}

@@ -2,6 +2,7 @@
 name: access 2155
 about: |-
   Nodes are invited and revoked, and tokens are added and revoked.
+defaults: bare
 nodes: 6
 replicas: 3
 tuning: {heartbeat: 100ms, election-timeout-min: 500ms, election-timeout-max: 1s, probe-interval: 500ms, probe-timeout: 200ms, reconnect-interval: 2s, replace-after: 1s, plan-patience: 5s, small-partition-bytes: 1, lazy-flush: 20ms}

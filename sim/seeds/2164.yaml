@@ -2,6 +2,7 @@
 name: damage 2164
 about: |-
   Records are damaged on every node.
+defaults: bare
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, lazy-flush: 200ms, write-back-bytes-per-ms: 30, commit-delay-max: 50ms, thrifty-delay: 0s, value-cache: 0B, inflight-appends-max: 1, append-entries-max: 1, uncommitted-bytes-max: 5000, unrouted-bytes-max: 100, snapshot-installs-max: 1, scrub-interval: 5500ms, scrub-rate: 268435456, turn-read-bytes-max: 30}
 disk: 50us..2ms
 segments: {bytes: 32768, checkpoint-bytes: 1024, young: 2, tick: 500ms, padded: 1/1}

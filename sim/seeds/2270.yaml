@@ -2,6 +2,7 @@
 name: access 2270
 about: |-
   Nodes are invited and revoked, and tokens are added and revoked.
+defaults: bare
 nodes: 7
 partitions: 2
 replicas: 2

@@ -3,6 +3,7 @@ name: a late clear
 about: |-
   A clear is held up in the network until its client has given up, and then deletes keys that were written after healing. That is allowed.
   Made after seed 23100318 of --store.
+defaults: bare
 nodes: 3
 partitions: 4
 replicas: 0

@@ -2,6 +2,7 @@
 name: store 23100381
 about: |-
   Partitions split and merge, and plans begin and end. Clients use the store.
+defaults: bare
 nodes: 2
 partitions: 2
 replicas: 3

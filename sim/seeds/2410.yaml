@@ -2,6 +2,7 @@
 name: damage 2410
 about: |-
   Records are damaged on every node.
+defaults: bare
 replicas: 2
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, plan-patience: 10s, log-retain: 1B, log-min: 300B, lazy-flush: 0s, commit-delay-max: 0s, thrifty-delay: 10ms, value-cache: 0B, inflight-appends-max: 1, append-entries-max: 2, scrub-interval: 3500ms, scrub-rate: 268435456}
 disk: 50us..500us

@@ -2,6 +2,7 @@
 name: scaling 30949
 about: |-
   An entry ended the state of a replica in the same turn in which reads were confirmed, and they were answered from the rest of that state.
+defaults: bare
 partitions: 4
 replicas: 3
 tuning: {heartbeat: 100ms, election-timeout-min: 1s, election-timeout-max: 2s, probe-interval: 400ms, probe-timeout: 100ms, replace-after: 3s, plan-patience: 2s, lazy-flush: 1ms, inflight-appends-max: 1, append-entries-max: 64}

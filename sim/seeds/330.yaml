@@ -2,6 +2,7 @@
 name: edits 330
 about: |-
   Files and commands disagree, and the cluster follows the newest request. With --zones --scaling --untagged --damage --segments.
+defaults: bare
 nodes: 5
 replicas: 2
 tuning: {heartbeat: 100ms, election-timeout-min: 500ms, election-timeout-max: 1s, probe-interval: 500ms, probe-timeout: 200ms, reconnect-interval: 2s, scrub-interval: 3500ms, scrub-rate: 268435456}

@@ -4,6 +4,7 @@ about: |-
   A node whose invite is rejected keeps a map with one member. That member is lost before the node returns with a new
   invite. The node must take the newer map from the members that this invite names.
 seed: "330029"
+defaults: bare
 nodes: 4
 replicas: 3
 disk: 50us..5ms

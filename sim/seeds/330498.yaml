@@ -2,6 +2,7 @@
 name: zones 330498
 about: |-
   Replicas are spread over zones, which fail and return. With --revocations --store --untagged --small --circuit-relay.
+defaults: bare
 nodes: 4
 partitions: 2
 groups: [[node1, node2, node3], [node2, node3, node4]]

@@ -2,6 +2,7 @@
 name: scaling 4013
 about: |-
   A snapshot cleared the place for its data while another one was still being written there.
+defaults: bare
 nodes: 4
 partitions: 2
 replicas: 3

@@ -2,6 +2,7 @@
 name: seed 456805d1cc98-117
 about: |-
   Drawn by the nemesis. With --revocations --damage --small --circuit-relay --segments.
+defaults: bare
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, lazy-flush: 20ms, write-back-bytes-per-ms: 30, commit-delay-max: 4ms, thrifty-delay: 25ms, value-cache: 1500B, inflight-appends-max: 2, append-entries-max: 64, scrub-interval: 3500ms, scrub-rate: 268435456}
 circuit-relay: true
 network: {delay: 111us, jitter: 200us, tail: 1/172, tail-max: 975ms, drop: 1/348, cut-noticed: 3472ms}

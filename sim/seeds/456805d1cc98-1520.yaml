@@ -2,6 +2,7 @@
 name: deploys 456805d1cc98-1520
 about: |-
   Every node is replaced by one with a new name and an empty disk. With --moving --scaling --untagged --small.
+defaults: bare
 nodes: 4
 partitions: 2
 replicas: 3

@@ -2,6 +2,7 @@
 name: scaling 50095
 about: |-
   A replica was removed right after it had acknowledged a split, and before it knew that the split was committed. The new partition waited for it for ever.
+defaults: bare
 partitions: 2
 replicas: 2
 tuning: {heartbeat: 100ms, election-timeout-min: 1s, election-timeout-max: 3s, probe-interval: 1s, probe-timeout: 500ms, replace-after: 300ms, plan-patience: 2s, log-retain: 1B, log-min: 1kB, lazy-flush: 20ms, value-cache: 1500B, inflight-appends-max: 2, append-entries-max: 1}

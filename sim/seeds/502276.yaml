@@ -2,6 +2,7 @@
 name: collections 502276
 about: |-
   A node is paused while it stops, and restarts afterwards. The requests in its old sockets must end with its process.
+defaults: bare
 replicas: 1
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, inline-work-max: 10, renewed-timeout-min: 250ms}
 circuit-relay: true

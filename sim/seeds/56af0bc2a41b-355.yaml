@@ -2,6 +2,7 @@
 name: restores 56af0bc2a41b-355
 about: |-
   Backups are taken and restored while clients use collections. With --pubsub --damage --small --circuit-relay.
+defaults: bare
 partitions: 2
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, scrub-interval: 5500ms, scrub-rate: 268435456}
 circuit-relay: true

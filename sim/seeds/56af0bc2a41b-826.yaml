@@ -2,6 +2,7 @@
 name: untagged 56af0bc2a41b-826
 about: |-
   Clients combine keys without a common tag, while the only partition splits and merges. With --groups --no-replicas --small.
+defaults: bare
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, lazy-flush: 0s, commit-delay-max: 0s, thrifty-delay: 10ms, value-cache: 1500B, inflight-appends-max: 2, append-entries-max: 2, inline-work-max: 20, renewed-timeout-min: 250ms}
 disk: 50us..2ms
 store: {workloads: [untagged, transactions, counters, slots, collections, retried-programs, groups], rate: 7/s, timeout: 200ms..1s}

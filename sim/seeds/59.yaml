@@ -2,6 +2,7 @@
 name: seed 59
 about: |-
   Drawn by the nemesis.
+defaults: bare
 nodes: 5
 partitions: 4
 tuning: {heartbeat: 20ms, election-timeout-min: 200ms, election-timeout-max: 400ms, probe-interval: 400ms, probe-timeout: 100ms, lazy-flush: 0s, inflight-appends-max: 2, append-entries-max: 1}

@@ -2,6 +2,7 @@
 name: store 61
 about: |-
   Partitions split and merge, and plans begin and end. Clients use the store. With --circuit-relay.
+defaults: bare
 nodes: 5
 replicas: 2
 tuning: {heartbeat: 20ms, election-timeout-min: 100ms, election-timeout-max: 200ms, probe-interval: 1s, probe-timeout: 500ms, replace-after: 300ms, plan-patience: 2s, log-retain: 1B, log-min: 1B, lazy-flush: 20ms, write-back-bytes-per-ms: 30, commit-delay-max: 4ms, thrifty-delay: 0s, value-cache: 1500B, inflight-appends-max: 2, append-entries-max: 1}

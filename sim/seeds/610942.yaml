@@ -4,6 +4,7 @@ about: |-
   A slave lags behind a merge and a split, and has a damaged record that the others have deleted since. It must not
   take the record for lost.
 seed: "610942"
+defaults: bare
 replicas: 3
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, plan-patience: 30s, lazy-flush: 0s, commit-delay-max: 0s, thrifty-delay: 0s, value-cache: 0B, inflight-appends-max: 1, append-entries-max: 1, uncommitted-bytes-max: 300, unrouted-bytes-max: 2000, snapshot-installs-max: 2, scrub-interval: 3500ms, scrub-rate: 268435456, turn-read-bytes-max: 1}
 segments: {bytes: 65536, checkpoint-bytes: 1024, young: 0, tick: 500ms, padded: 1/1}

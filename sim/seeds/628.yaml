@@ -2,6 +2,7 @@
 name: zones 628
 about: |-
   Replicas are spread over zones, which fail and return. With --small.
+defaults: bare
 nodes: 6
 partitions: 2
 replicas: 5

@@ -2,6 +2,7 @@
 name: collections 700285
 about: |-
   Clients use collections and blocking commands. With --damage --small.
+defaults: bare
 partitions: 2
 replicas: 2
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, scrub-interval: 3500ms, scrub-rate: 268435456, inline-work-max: 10, renewed-timeout-min: 250ms}

@@ -2,6 +2,7 @@
 name: deploys 702566
 about: |-
   Every node is replaced by one with a new name and an empty disk.
+defaults: bare
 nodes: 4
 partitions: 2
 replicas: 3

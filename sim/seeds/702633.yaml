@@ -2,6 +2,7 @@
 name: access 702633
 about: |-
   Nodes are invited and revoked, and tokens are added and revoked. With --scaling --small --segments.
+defaults: bare
 nodes: 7
 replicas: 3
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, reconnect-interval: 2s, replace-after: 3s, plan-patience: 5s, small-partition-bytes: 1, lazy-flush: 2s}

@@ -2,6 +2,7 @@
 name: seed 702672
 about: |-
   Drawn by the nemesis. With --revocations --damage --small.
+defaults: bare
 partitions: 4
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, log-retain: 1B, log-min: 1B, lazy-flush: 0s, commit-delay-max: 0s, thrifty-delay: 10ms, value-cache: 1500B, inflight-appends-max: 2, append-entries-max: 2, scrub-interval: 5500ms, scrub-rate: 268435456}
 network: {delay: 205us, jitter: 1ms, tail: 1/184, tail-max: 53ms, drop: 1/698, corrupt: 1/4341, bandwidth: 10660kB/s, cut-noticed: 2004ms}

@@ -2,6 +2,7 @@
 name: scaling 7090
 about: |-
   A partition absorbed its neighbour in the same turn in which it lost its own state. The neighbour's data stayed on the disk for ever.
+defaults: bare
 nodes: 4
 tuning: {heartbeat: 20ms, election-timeout-min: 100ms, election-timeout-max: 200ms, probe-interval: 400ms, probe-timeout: 100ms, replace-after: 3s, plan-patience: 10s, lazy-flush: 20ms, value-cache: 1500B, inflight-appends-max: 2, append-entries-max: 2}
 network: {delay: 380us, jitter: 200us, tail: 1/256, tail-max: 3763ms, loss: 1/1948, reorder: 1/314, cut-noticed: 3430ms}

@@ -2,6 +2,7 @@
 name: edits 7100044
 about: |-
   Files and commands disagree, and the cluster follows the newest request.
+defaults: bare
 nodes: 5
 partitions: 2
 tuning: {heartbeat: 100ms, election-timeout-min: 500ms, election-timeout-max: 1s, probe-interval: 500ms, probe-timeout: 200ms, reconnect-interval: 2s}

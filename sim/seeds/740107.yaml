@@ -2,6 +2,7 @@
 name: seed 740107
 about: |-
   Drawn by the nemesis. With --zones --no-replicas --damage --small --circuit-relay --segments.
+defaults: bare
 partitions: 2
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, log-retain: 1B, log-min: 8kB, lazy-flush: 20ms, write-back-bytes-per-ms: 30, commit-delay-max: 4ms, thrifty-delay: 50ms, value-cache: 0B, inflight-appends-max: 1, append-entries-max: 64, scrub-interval: 3500ms, scrub-rate: 268435456}
 circuit-relay: true

@@ -2,6 +2,7 @@
 name: scaling 7500022
 about: |-
   Partitions split and merge, and plans begin and end.
+defaults: bare
 nodes: 5
 partitions: 8
 tuning: {heartbeat: 20ms, election-timeout-min: 200ms, election-timeout-max: 600ms, probe-interval: 1s, probe-timeout: 500ms, replace-after: 3s, plan-patience: 2s, lazy-flush: 200ms, commit-delay-max: 50ms, thrifty-delay: 0s, value-cache: 1MiB, inflight-appends-max: 64, append-entries-max: 1}

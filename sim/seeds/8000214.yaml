@@ -2,6 +2,7 @@
 name: losses 8000214
 about: |-
   Machines are lost for good, and replaced or not.
+defaults: bare
 nodes: 5
 partitions: 4
 replicas: 3

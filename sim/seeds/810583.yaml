@@ -2,6 +2,7 @@
 name: zones 810583
 about: |-
   Replicas are spread over zones, which fail and return. With --small --circuit-relay --segments.
+defaults: bare
 nodes: 5
 replicas: 3
 tuning: {heartbeat: 250ms, election-timeout-min: 750ms, election-timeout-max: 1500ms, probe-interval: 500ms, probe-timeout: 200ms, reconnect-interval: 2s, replace-after: 1s, plan-patience: 5s}

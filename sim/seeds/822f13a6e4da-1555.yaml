@@ -2,6 +2,7 @@
 name: deploys 822f13a6e4da-1555
 about: |-
   Every node is replaced by one with a new name and an empty disk. With --scaling --groups --small.
+defaults: bare
 replicas: 3
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, replace-after: 60s, lazy-flush: 1ms, commit-delay-max: 1ms, thrifty-delay: 10ms, value-cache: 0B, inflight-appends-max: 1, inflight-bytes-max: 50, append-entries-max: 2, inline-work-max: 20, renewed-timeout-min: 250ms}
 network: {delay: 287us, jitter: 1ms, tail-max: 1928ms, cut-noticed: 2170ms}

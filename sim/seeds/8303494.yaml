@@ -2,6 +2,7 @@
 name: losses 8303494
 about: |-
   Machines are lost for good, and replaced or not.
+defaults: bare
 nodes: 6
 replicas: 5
 tuning: {heartbeat: 100ms, election-timeout-min: 500ms, election-timeout-max: 1s, probe-interval: 500ms, probe-timeout: 200ms, reconnect-interval: 2s, replace-after: 300ms, plan-patience: 2s, lazy-flush: 200ms}

@@ -2,6 +2,7 @@
 name: access 8500069
 about: |-
   Nodes are invited and revoked, and tokens are added and revoked. With --small --segments.
+defaults: bare
 nodes: 6
 replicas: 2
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, reconnect-interval: 2s, replace-after: 1s, plan-patience: 2s, small-partition-bytes: 1, log-retain: 1B, log-min: 1B, lazy-flush: 200ms}

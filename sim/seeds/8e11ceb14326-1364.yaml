@@ -2,6 +2,7 @@
 name: growth 8e11ceb14326-1364
 about: |-
   Members join, and the cluster splits by itself. With --moving --leases --revocations --groups --small --segments.
+defaults: bare
 nodes: 4
 replicas: 3
 auto: true

@@ -2,6 +2,7 @@
 name: deploys 8e11ceb14326-248
 about: |-
   Every node is replaced by one with a new name and an empty disk. With --scaling --leases --collections --untagged --small --segments.
+defaults: bare
 partitions: 2
 replicas: 3
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, clock-drift-percent-max: 20, probe-interval: 1s, probe-timeout: 500ms, replace-after: 20s, log-retain: 1B, log-min: 300B, lazy-flush: 20ms, commit-delay-max: 4ms, thrifty-delay: 10ms, value-cache: 4MiB, inflight-appends-max: 64, append-entries-max: 2}

@@ -2,6 +2,7 @@
 name: zones 8e11ceb14326-770
 about: |-
   Replicas are spread over zones, which fail and return. With --scaling --store --collections --small.
+defaults: bare
 replicas: 3
 tuning: {heartbeat: 250ms, election-timeout-min: 750ms, election-timeout-max: 1500ms, probe-interval: 500ms, probe-timeout: 200ms, reconnect-interval: 2s, replace-after: 3s, plan-patience: 5s, history: 500B}
 network: {delay: 10ms, cut-noticed: 100ms}

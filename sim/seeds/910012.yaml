@@ -2,6 +2,7 @@
 name: access 910012
 about: |-
   Nodes are invited and revoked, and tokens are added and revoked.
+defaults: bare
 nodes: 7
 replicas: 3
 tuning: {heartbeat: 100ms, election-timeout-min: 500ms, election-timeout-max: 1s, probe-interval: 500ms, probe-timeout: 200ms, reconnect-interval: 2s, replace-after: 300ms, plan-patience: 5s, small-partition-bytes: 1, lazy-flush: 2s}

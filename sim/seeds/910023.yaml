@@ -2,6 +2,7 @@
 name: losses 910023
 about: |-
   Machines are lost for good, and may be replaced.
+defaults: bare
 nodes: 5
 replicas: 3
 tuning: {heartbeat: 100ms, election-timeout-min: 500ms, election-timeout-max: 1s, probe-interval: 500ms, probe-timeout: 200ms, reconnect-interval: 2s, replace-after: 1s, plan-patience: 2s, log-retain: 1B, log-min: 300B, lazy-flush: 200ms}

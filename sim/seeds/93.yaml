@@ -2,6 +2,7 @@
 name: scaling 93
 about: |-
   Partitions split and merge, and plans begin and end. With --pubsub --damage --small.
+defaults: bare
 nodes: 4
 replicas: 2
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, plan-patience: 10s, log-retain: 1B, log-min: 1B, lazy-flush: 0s, commit-delay-max: 0s, thrifty-delay: 10ms, value-cache: 0B, inflight-appends-max: 1, append-entries-max: 2, scrub-interval: 5500ms, scrub-rate: 268435456}

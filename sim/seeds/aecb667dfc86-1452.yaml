@@ -2,6 +2,7 @@
 name: edits aecb667dfc86-1452
 about: |-
   Files and commands disagree, and the cluster follows the newest request. With --store --damage --small --circuit-relay.
+defaults: bare
 nodes: 5
 partitions: 2
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, reconnect-interval: 2s, history: 500B, scrub-interval: 3500ms, scrub-rate: 268435456}

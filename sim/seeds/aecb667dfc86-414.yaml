@@ -2,6 +2,7 @@
 name: blocks aecb667dfc86-414
 about: |-
   Clients write blocks, while partitions split and merge. With --damage --circuit-relay.
+defaults: bare
 replicas: 2
 tuning: {heartbeat: 200ms, election-timeout-min: 400ms, election-timeout-max: 800ms, probe-interval: 1s, probe-timeout: 500ms, plan-patience: 10s, log-retain: 1B, log-min: 300B, lazy-flush: 200ms, write-back-bytes-per-ms: 30, commit-delay-max: 50ms, thrifty-delay: 25ms, value-cache: 0B, inflight-appends-max: 1, append-entries-max: 64, history: 500B, scrub-interval: 3500ms, scrub-rate: 268435456}
 circuit-relay: true

@@ -137,6 +137,7 @@ const simplifications: ReadonlyArray<(scenario: Scenario) => Scenario | undefine
       ? undefined
       : { ...scenario, store: { ...store, operationsPerSecond: Math.floor(store.operationsPerSecond / 2) } },
   (scenario) => (scenario.longPauseUs === undefined ? undefined : { ...scenario, longPauseUs: undefined }),
+  (scenario) => (scenario.isProduction === undefined ? undefined : { ...scenario, isProduction: undefined }),
   (scenario) => (scenario.circuitRelay === undefined ? undefined : { ...scenario, circuitRelay: undefined }),
   (scenario) => (scenario.segments === undefined ? undefined : { ...scenario, segments: undefined }),
   (scenario) => (Object.keys(scenario.clocks).length === 0 ? undefined : { ...scenario, clocks: {} }),

@@ -192,7 +192,8 @@ export class VirtualNode implements Machine {
 
   /** Starts a process with the disk's current content. It may exit immediately with a fatal error (`fatal`). */
   start(): void {
-    const { events, seed, tuning, log } = this.#environment
+    const { events, network, seed, tuning, log } = this.#environment
+    network.powerOn(this.address)
     const processNumber = ++this.processNumber
     this.#isStarting = true
     this.isStopping = false

@@ -60,6 +60,8 @@ export interface WorldOptions {
   readonly segments?: SegmentSetup | undefined
   readonly turnUs?: number
   readonly tuning?: Partial<NodeTuning>
+  /** Whether `powerOff` has an effect. Otherwise the peers of a machine that fails see its connections close. */
+  readonly hasSilentPowerLoss?: boolean
   readonly log?: (node: string) => Logger
 }
 
@@ -124,7 +126,7 @@ export class World {
       log: options.log,
       watcher: undefined,
       ended: (node) => {
-        this.crash(node.name, node.endLoses)
+        this.fail(node.name, node.endLoses)
       },
       departed: (node) => {
         this.onDeparted(node)
@@ -345,6 +347,17 @@ export class World {
     this.#environment.watcher?.onCrashed(this.events.nowUs, name, (range) => node.disk.contents(range))
     for (const endIfUnknown of this.#copyEnds) endIfUnknown()
     this.onEnd(node)
+  }
+
+  /** Like `crash`, but the loss of `everything` is a power failure. */
+  fail(name: string, loses: CrashLoss): void {
+    if (loses === 'everything') this.powerOff(name)
+    this.crash(name, loses)
+  }
+
+  /** Silences a node's machine until the node starts again. The caller ends its process. */
+  powerOff(name: string): void {
+    if (this.#options.hasSilentPowerLoss === true) this.network.powerOff(this.node(name).address)
   }
 
   /** Stops a node gracefully; pending writes still reach the disk. */

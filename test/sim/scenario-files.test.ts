@@ -317,6 +317,8 @@ suite('reading a scenario file', ({ test }) => {
     expect.equal(scenario, {
       name: 'failover',
       about: 'Given three nodes, when the master dies, then another one takes over.',
+      isProduction: true,
+      circuitRelay: true,
       nodes: 3,
       partitions: 1,
       groups: undefined,
@@ -333,7 +335,7 @@ suite('reading a scenario file', ({ test }) => {
         reorderOneIn: 0,
         corruptOneIn: 0,
         bandwidth: 0,
-        cutNoticedUs: 3_000_000
+        cutNoticedUs: 924_600_000
       },
       disk: { flushUsMin: 100, flushUsMax: 400 },
       turnUs: 20,

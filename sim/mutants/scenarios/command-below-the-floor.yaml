@@ -2,6 +2,7 @@ about: |-
   Given writes that a node forwarded to the master, whose frames were recorded and whose results have been acknowledged,
   when the node has written again, so that those results are dropped, and the old frames are delivered a second time,
   then none of them is applied, although nothing records any more that they were: the newest value stays.
+defaults: bare
 steps:
   - {at: 1s, replay: {from: node2, to: node1, channel: kv, for: 1s, delay: 5s}}
   - {at: 1010ms, set: {key: k, value: old-0, through: node2, timeout: 900ms}}

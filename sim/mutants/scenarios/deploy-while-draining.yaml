@@ -1,6 +1,7 @@
 about: |-
   Given three nodes, when a new one starts at the moment at which an old one begins to drain,
   then it is not ready before the old one's replicas are rebuilt.
+defaults: bare
 replicas: 3
 tuning: {replace-after: 15s}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given two of five nodes that are cut off together, with a link between them that is slower than a heartbeat,
   when every vote request is resent and replied to several times,
   then each voter counts only once: the two never elect a master.
+defaults: bare
 nodes: 5
 tuning: {heartbeat: 20ms, election-timeout-min: 300ms, election-timeout-max: 600ms}
 network: {cut-noticed: 50ms}

@@ -2,6 +2,7 @@ about: |-
   Given members without replicas whose responses are lost, while their requests have long timeouts,
   when the partition forgets their sessions before they send their writes again,
   then no write is applied twice.
+defaults: bare
 nodes: 1
 partitions: 1
 tuning: {replace-after: 100ms}

@@ -2,6 +2,7 @@ about: |-
   Given a member that starts late and has received a part of its first snapshot,
   when it restarts and reaches no other node,
   then it does not treat this part as its state: it serves no read, not even a local one.
+defaults: bare
 nodes: 5
 late: [node5]
 tuning: {log-retain: 1B, log-min: 1B}

@@ -2,6 +2,7 @@ about: |-
   Given a value whose last good replica is on node2, and node3, which was removed while it was down and still has its replica,
   when node3 is to replace node2,
   then its replica does not count as a new one, and the value is repaired first.
+defaults: bare
 tuning: {value-cache: 0B, lazy-flush: 1ms}
 duration: 12s
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given a master that has sent node3 a snapshot, after which a value's last good replica is on node2,
   when node2 is to be removed,
   then that snapshot does not count, and the value is repaired first.
+defaults: bare
 tuning: {value-cache: 0B, lazy-flush: 1ms, log-retain: 1B, log-min: 1B, small-partition-bytes: 1}
 duration: 15s
 steps:

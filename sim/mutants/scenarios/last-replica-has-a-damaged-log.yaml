@@ -2,6 +2,7 @@ about: |-
   Given a value whose last good replica is on node3,
   when that node restarts with a damaged log,
   then its replica is removed only after the value was repaired.
+defaults: bare
 tuning: {value-cache: 0B, lazy-flush: 1s, log-retain: 1B, log-min: 1B, thrifty-delay: 0ms}
 duration: 10s
 steps:

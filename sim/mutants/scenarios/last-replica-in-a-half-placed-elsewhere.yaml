@@ -2,6 +2,7 @@ about: |-
   Given a value in the right half, whose last good replica is on a node that is away,
   when the partition splits, the right half is to leave that node, and the node gets a snapshot of the left half,
   then it keeps the value until the right half's master has repaired it.
+defaults: bare
 tuning: {value-cache: 0B, lazy-flush: 1ms, log-retain: 1B, log-min: 1B}
 duration: 30s
 steps:

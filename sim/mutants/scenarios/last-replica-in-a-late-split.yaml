@@ -2,6 +2,7 @@ about: |-
   Given a value in the right half, whose last good replica is on a node that is away,
   when the partition splits and merges again, and the node then finds the split in the log,
   then it keeps the value until a snapshot has replaced it.
+defaults: bare
 tuning: {value-cache: 0B, lazy-flush: 1ms, plan-patience: 10s, replace-after: 1s}
 duration: 37s
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given a master that has just verified its replica to remove node3, and whose replica is damaged afterwards,
   when node2 is to be removed too,
   then the master verifies its replica again, and repairs the value first.
+defaults: bare
 tuning: {value-cache: 0B, lazy-flush: 1ms}
 duration: 8s
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given a value whose last good replica is on node3,
   when the group is reduced to the other two nodes,
   then that replica is deleted only after the value was repaired.
+defaults: bare
 tuning: {value-cache: 0B, lazy-flush: 1ms}
 duration: 8s
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given a value in the right half, whose last good replica is on a node that has missed the split,
   when that node comes back with a damaged log, and the left half's group removes it,
   then it keeps the right half's records until a snapshot has replaced them.
+defaults: bare
 tuning: {value-cache: 0B, lazy-flush: 1s, plan-patience: 10s, replace-after: 1s, log-retain: 1B, log-min: 1B, thrifty-delay: 0ms}
 duration: 30s
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given a value in the right half, whose last good replica is on a node that has missed the split,
   when its disk has no space for the left half's snapshot beside that replica,
   then only the left half is deleted for it.
+defaults: bare
 tuning: {value-cache: 0B, lazy-flush: 1ms, plan-patience: 10s, replace-after: 1s, log-retain: 1B, log-min: 1B, small-partition-bytes: 1}
 duration: 32s
 steps:

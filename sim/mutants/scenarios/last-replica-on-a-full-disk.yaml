@@ -2,6 +2,7 @@ about: |-
   Given a value whose last good replica is on a slave that is behind the logs,
   when its disk has no space for a snapshot beside that replica,
   then the replica is deleted only after the value was repaired.
+defaults: bare
 tuning: {value-cache: 0B, lazy-flush: 1ms, log-retain: 1B, log-min: 1B, small-partition-bytes: 1}
 duration: 14s
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given slaves that have acknowledged entries which they do not know to be committed,
   when duplicates of earlier appends arrive,
   then they keep the later entries.
+defaults: bare
 network: {delay: 50ms}
 disk: 2ms..10ms
 clients: {rate: 200/s, keys: 2}

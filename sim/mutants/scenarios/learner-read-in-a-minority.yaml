@@ -2,6 +2,7 @@ about: |-
   Given a master with a slow clock, cut off together with its learner,
   when the others have a new master and a newer value, and a client reads through node4,
   then the read request alone confirms nothing, and the old value is not returned.
+defaults: bare
 nodes: 4
 network: {cut-noticed: 30s}
 clocks: {node1: {drift: -700000ppm}}

@@ -2,6 +2,7 @@ about: |-
   Given a master that reads under a lease,
   when it is cut off while the others restart and lose their lease promises from memory,
   then they elect no master before those promises would have expired.
+defaults: bare
 tuning: {heartbeat: 1s, election-timeout-min: 2s, election-timeout-max: 2050ms, clock-drift-percent-max: 1}
 network: {cut-noticed: 30s}
 clients: {rate: 200/s, keys: 1, sets: 1, deletes: 0, gets: 1, timeout: 200ms..1s}

@@ -2,6 +2,7 @@ about: |-
   Given a master of five nodes that reads under a lease, and receives the responses of three slaves late,
   when these three no longer receive its messages and elect another master,
   then its lease has expired, although the fourth slave still renews its promise.
+defaults: bare
 nodes: 5
 tuning: {heartbeat: 200ms, election-timeout-min: 3s, election-timeout-max: 3050ms, clock-drift-percent-max: 1}
 network: {cut-noticed: 30s}

@@ -2,6 +2,7 @@ about: |-
   Given a master whose only value has a flipped bit on its disk,
   when a client reads that value,
   then it gets what was written.
+defaults: bare
 tuning: {value-cache: 0B, lazy-flush: 1ms}
 steps:
   - {at: 1s, set: {key: k, value: a-value-that-is-most-of-its-record-so-that-the-bit-is-likely-in-it, answer: ok}}

@@ -2,6 +2,7 @@ about: |-
   Given a slave that has tracked the changes since a point,
   when it misses writes, catches up by a snapshot without a restart, and the master is killed,
   then as the new master it offers no changes since a point from before its snapshot.
+defaults: bare
 store: {workloads: [backups, transactions], rate: 30/s, timeout: 200ms..300ms}
 tuning: {log-retain: 1B, log-min: 1B}
 steps:

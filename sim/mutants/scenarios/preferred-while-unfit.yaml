@@ -2,6 +2,7 @@ about: |-
   Given an idle cluster in which node2 is unfit after several pauses,
   when its zone becomes the preferred one,
   then it gets the mastership once it is fit again.
+defaults: bare
 replicas: 3
 zones: {node1: a, node2: b, node3: c}
 duration: 50s

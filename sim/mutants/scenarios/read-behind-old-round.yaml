@@ -2,6 +2,7 @@ about: |-
   Given a master whose slaves have acknowledged its last round, and whose clock then runs a hundred times slower than theirs,
   when it is isolated, the others elect another master and write, and a client reads through it,
   then that old round confirms nothing: it does not respond with its old value.
+defaults: bare
 tuning: {heartbeat: 1s, election-timeout-min: 3s, election-timeout-max: 3500ms}
 network: {cut-noticed: 30s}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given a master with a slow clock in a cluster of five, cut off together with one slave,
   when the other three have a new master and a newer value, and a client reads through the old master,
   then the response of its only slave confirms nothing: it does not respond with its old value.
+defaults: bare
 nodes: 5
 network: {cut-noticed: 30s}
 clocks: {node1: {drift: -700000ppm}}

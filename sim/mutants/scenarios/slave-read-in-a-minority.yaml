@@ -2,6 +2,7 @@ about: |-
   Given a master with a slow clock, cut off together with one of its four slaves,
   when the others have a new master and a newer value, and a client reads through node2,
   then the read request alone confirms nothing, and the old value is not returned.
+defaults: bare
 nodes: 5
 network: {cut-noticed: 30s}
 clocks: {node1: {drift: -700000ppm}}

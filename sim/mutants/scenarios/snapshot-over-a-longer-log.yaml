@@ -2,6 +2,7 @@ about: |-
   Given an isolated master whose uncommitted log is longer than the compacted log of its successor,
   when it returns and installs a snapshot,
   then it discards that log.
+defaults: bare
 tuning: {log-retain: 1B, log-min: 1B, lazy-flush: 1ms}
 network: {cut-noticed: 2s}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given a slave that acknowledged ten entries of a cut-off master, which the next master overwrote,
   when the first node is master again with a log of the same length, and the old acknowledgements are delivered a second time,
   then they are ignored: entries that only two of five nodes have are not committed.
+defaults: bare
 nodes: 5
 network: {cut-noticed: 30s}
 steps:

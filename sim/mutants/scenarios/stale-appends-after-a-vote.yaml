@@ -2,6 +2,7 @@ about: |-
   Given a slave that has voted in a new term, but has not heard from that term's master,
   when delayed appends of the old master arrive,
   then it rejects them.
+defaults: bare
 tuning: {heartbeat: 50ms, election-timeout-min: 300ms, election-timeout-max: 600ms}
 network: {cut-noticed: 30s}
 clients: {rate: 50/s, keys: 2}

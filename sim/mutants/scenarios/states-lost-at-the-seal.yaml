@@ -2,6 +2,7 @@ about: |-
   Given two slaves that lose the state of a partition just after the coordinator has chosen to seal it for a merge,
   when its master dies as soon as it has absorbed the partition,
   then others continue with its keys: the merge waited until they had them.
+defaults: bare
 partitions: 2
 tuning: {value-cache: 0B, lazy-flush: 1ms}
 steps:

@@ -2,6 +2,7 @@ about: |-
   Given a slave that discards its state during a long write-back,
   when it gets a snapshot with a newer value of a frozen key,
   then that write-back is never committed.
+defaults: bare
 tuning: {write-back-bytes-per-ms: 1, lazy-flush: 100ms, value-cache: 0B, thrifty-delay: 0ms}
 steps:
   - {at: 0s, cold-keys: 100}

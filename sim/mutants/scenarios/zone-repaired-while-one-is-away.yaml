@@ -2,6 +2,7 @@ about: |-
   Given six nodes in three zones, of which node6 is down but expected back,
   when node3 fails, and is told to leave,
   then its replicas go to node4, the other node of its zone.
+defaults: bare
 nodes: 6
 partitions: 4
 replicas: 3
