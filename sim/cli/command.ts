@@ -1,24 +1,29 @@
 import { writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
+import { countText } from '../../src/base/index.ts'
+import { LayoutError } from '../failure-table/index.ts'
 import { TraceHash } from '../kernel/trace-hash.ts'
 import { drawProfiles } from '../nemesis/index.ts'
 import { validateForSegments } from '../scenario/index.ts'
 import { EventCounters } from '../store/index.ts'
-import { formatUsage, parseArguments } from './arguments.ts'
+import { formatUsage, parseArguments, wantsTable } from './arguments.ts'
 import type { SimArguments } from './arguments.ts'
 import { readCommitHash, loadScenario, scenarioFiles, SCENARIOS, SEEDS, seedOfFile } from './files.ts'
+import { runFailureTable } from './failure-table.ts'
 import { keepFailure, shrinkFailure, writeReport } from './failures.ts'
-import { runJob } from './jobs.ts'
+import { buildScenario } from './jobs.ts'
 import type { Job, JobResult } from './jobs.ts'
 import { print, printError } from './output.ts'
 import { ProgressBar } from './progress.ts'
-import { runInParallel, serveJobs, WORKER } from './workers.ts'
+import { formatScenarioResults, scenarioResultsJson } from './scenario-output.ts'
+import { runAll, serveJobs, WORKER } from './workers.ts'
 
 const OK = 0
 const FAILED = 1
 const BAD_USAGE = 2
 const LIST_COLUMNS_MAX = 100
 const SEEDS_DEFAULT = 20
+const VIOLATIONS_SHOWN_MAX = 8
 
 /** Runs the command `npm run sim` (or `gokeydb sim`). @returns the exit code */
 export async function runCommand(args: readonly string[]): Promise<number> {
@@ -36,12 +41,23 @@ export async function runCommand(args: readonly string[]): Promise<number> {
     return BAD_USAGE
   }
   if (parsed.list) return list(parsed.json)
+  if (wantsTable(parsed)) return await runTable(parsed)
   const jobs = createJobs(parsed)
   if ('errors' in jobs) {
     printError(`${jobs.errors.join('\n')}\n`)
     return BAD_USAGE
   }
   return await runJobs(jobs.jobs, parsed)
+}
+
+async function runTable(args: SimArguments): Promise<number> {
+  try {
+    return (await runFailureTable(args)) ? OK : FAILED
+  } catch (error) {
+    if (!(error instanceof LayoutError)) throw error
+    printError(`${error.message}\n`)
+    return BAD_USAGE
+  }
 }
 
 function list(json: boolean): number {
@@ -83,10 +99,11 @@ export function createJobs(
     const unsupported = args.profiles.includes('segments') ? validateForSegments(loaded.scenario) : undefined
     if (unsupported !== undefined) return { errors: [`--segments: ${unsupported}`] }
     for (const seed of args.seeds.length > 0 ? args.seeds : [loaded.scenario.seed ?? '1'])
-      jobs.push({ ...options, seed, file: args.scenario })
+      jobs.push({ ...options, seed, file: args.scenario, allowsSkips: args.allowsSkips })
     return { jobs }
   }
-  if (args.kept) for (const file of scenarioFiles(SEEDS)) jobs.push({ ...options, seed: seedOfFile(file), file })
+  if (args.kept)
+    for (const file of scenarioFiles(SEEDS)) jobs.push({ ...options, seed: seedOfFile(file), file, allowsSkips: true })
   if (args.fresh !== undefined) {
     for (const base of [readCommitHash(), new Date().toISOString().slice(0, 10)]) {
       for (let i = 1; i <= args.fresh; i++) jobs.push(drawJob(`${base}-${i}`))
@@ -109,24 +126,31 @@ async function runJobs(jobs: readonly Job[], args: SimArguments): Promise<number
     progress.seedDone(result.violations.length > 0, result.virtualUs)
     if (result.violations.length > 0) {
       progress.clear()
-      print(describe(result))
+      if (!args.json) print(describe(job, result))
       firstFailure ??= { job, after: results.size }
       if (args.keep) print(`  kept as ${keepFailure(job)}\n`)
     }
     return !(args.firstFailure && firstFailure !== undefined)
   }
   try {
-    if (args.jobs > 1) await runInParallel(jobs, args.jobs, done)
-    else {
-      for (const job of jobs) if (!done(job, await runJob(job, { trace: args.trace }))) break
-    }
+    await runAll(jobs, args.jobs ?? 1, done, args.trace)
   } finally {
     progress.clear() // the bar's timer would keep the process alive
   }
   const shown = firstFailure?.job ?? jobs[0]
   if (args.report !== undefined && shown !== undefined) {
     writeFileSync(args.report, await writeReport(shown))
-    print(`report ${args.report}\n`)
+    if (!args.json) print(`report ${args.report}\n`)
+  }
+  if (args.scenario !== undefined) {
+    const format = args.json ? scenarioResultsJson : formatScenarioResults
+    print(
+      format(
+        buildScenario(jobs[0]!),
+        jobs.flatMap((job) => results.get(job) ?? [])
+      )
+    )
+    if (args.json) return firstFailure === undefined ? OK : FAILED
   }
   if (args.shrink !== undefined && firstFailure !== undefined)
     await shrinkFailure(firstFailure.job, args.shrink, draws ? process.stderr : undefined)
@@ -151,13 +175,16 @@ function combineHashes(jobs: readonly Job[], results: ReadonlyMap<Job, JobResult
   return hash.digest()
 }
 
-function describe(result: JobResult): string {
+function describe({ file }: Job, result: JobResult): string {
   const { violations } = result
-  const first = violations[0]
-  const last = violations[violations.length - 1]
-  const lines = [`seed ${result.seed} failed: ${violations.length} violations`]
-  if (first !== undefined) lines.push(`  violated ${first}`)
-  if (last !== undefined && violations.length > 1) lines.push(`  last ${last}`)
-  lines.push(`  commit ${readCommitHash()}`, `  options ${result.options}`, `  again: ${result.replayCommand}`)
+  // Each of a file's broken expectations is news, while most violations of a random run follow from the first.
+  const shownCount = file === undefined ? 1 : VIOLATIONS_SHOWN_MAX
+  const lines = [
+    `seed ${result.seed} failed: ${countText(violations.length, 'violation')}`,
+    ...violations.slice(0, shownCount).map((text) => `  violated ${text}`),
+    ...(violations.length > shownCount ? [`  last ${violations.at(-1)}`] : []),
+    ...(file === undefined ? [`  commit ${readCommitHash()}`, `  options ${result.options}`] : []),
+    `  again: ${result.replayCommand}`
+  ]
   return `${lines.join('\n')}\n`
 }

@@ -4,6 +4,8 @@ import { writeScenario } from '../scenario/index.ts'
 import { shrink } from '../shrink/index.ts'
 import { describeFrame } from '../observe/index.ts'
 import { RunRecorder, renderReport } from '../report/index.ts'
+import { escapeShell } from '../report/escape.ts'
+import { commandName } from './command-name.ts'
 import { readCommitHash, SEEDS } from './files.ts'
 import { formatReplayCommand, runOnce, buildScenario } from './jobs.ts'
 import type { Job } from './jobs.ts'
@@ -34,7 +36,7 @@ export async function shrinkFailure(
   bar: { write(text: string): unknown } | undefined
 ): Promise<void> {
   const scenario = buildScenario(job)
-  const first = await runOnce(job, scenario, { stopAtFirst: true })
+  const first = await runOnce(job, scenario, { stopAtFirst: true, isStrict: false })
   if (first.violations.length === 0) {
     print(`seed ${job.seed} does not fail by itself: nothing to shrink\n`)
     return
@@ -50,7 +52,7 @@ export async function shrinkFailure(
   writeFileSync(path, writeScenario(shrunk.scenario))
   print(
     `shrunk ${shrunk.eventsBefore} events to ${shrunk.eventsAfter} in ${shrunk.runs} runs, still violating ${shrunk.invariant}: ${path}\n` +
-      `  npm run sim -- --scenario ${path}\n`
+      `  ${commandName()} ${escapeShell(path)} --allow-skips\n`
   )
 }
 

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { decodeText, messageOf } from '../../src/base/index.ts'
+import { decodeText, didYouMean, messageOf } from '../../src/base/index.ts'
 import { formatError, readScenario } from '../scenario/index.ts'
 import type { Scenario } from '../scenario/index.ts'
 
@@ -27,14 +27,25 @@ export function scenarioFiles(directory: string): string[] {
     .map((name) => join(directory, name))
 }
 
+/** The path of a scenario that the user has named: a file of theirs, or else one that `--list` shows. */
+function resolveScenario(given: string): string {
+  const shipped = join(SCENARIOS, `${given.replace(/^sim\/scenarios\//, '').replace(/\.yaml$/, '')}.yaml`)
+  const isFile = existsSync(given) && !statSync(given).isDirectory()
+  return isFile || !scenarioFiles(SCENARIOS).includes(shipped) ? given : shipped
+}
+
 /**
  * Reads a scenario file. Returns the scenario, or one line per error, in the form `file:line:column: what is wrong`.
  */
 export function loadScenario(path: string): { readonly scenario: Scenario } | { readonly errors: readonly string[] } {
   let text: string
   try {
-    text = decodeText(readFileSync(path))
+    text = decodeText(readFileSync(resolveScenario(path)))
   } catch (error) {
+    if (!existsSync(path)) {
+      const names = scenarioFiles(SCENARIOS).map((file) => basename(file, '.yaml'))
+      return { errors: [`${path}: there is no such file, and --list shows no such scenario${didYouMean(path, names)}`] }
+    }
     return { errors: [`${path}: cannot be read: ${messageOf(error)}`] }
   }
   const result = readScenario(text, path)

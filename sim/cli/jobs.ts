@@ -1,10 +1,17 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.ts'
+import { measureImpact } from '../failure-table/index.ts'
+import type { Failure, Impact } from '../failure-table/index.ts'
 import { combineProfiles, onSegments } from '../nemesis/index.ts'
 import type { ProfileName } from '../nemesis/index.ts'
 import type { Violation } from '../observe/index.ts'
+import { escapeShell } from '../report/escape.ts'
 import { runScenario } from '../run/index.ts'
 import type { RunOptions, RunResult, RunSink } from '../run/index.ts'
+import { readScenario } from '../scenario/index.ts'
 import type { Scenario, Workload } from '../scenario/index.ts'
+import { summarize } from '../summary/index.ts'
+import type { Summary } from '../summary/index.ts'
+import { commandName } from './command-name.ts'
 import { loadScenario } from './files.ts'
 import { print } from './output.ts'
 import { TraceSink } from './trace-sink.ts'
@@ -26,7 +33,22 @@ export interface Job {
   readonly nodes: number | undefined
   /** Whether the run ends at its first violation. */
   readonly stopAtFirst?: boolean
+  /** Whether the steps of a file may do nothing. Those of a random scenario always may. */
+  readonly allowsSkips?: boolean
+  /** A row of the table of failures, which brings its own scenario. */
+  readonly failure?: Failure
 }
+
+export const failureJob = (failure: Failure, seed: string): Job => ({
+  seed,
+  failure,
+  file: `${failure.id}.yaml`,
+  profiles: [],
+  workload: undefined,
+  timeUs: undefined,
+  operationsPerSecond: undefined,
+  nodes: undefined
+})
 
 /** The result of a job, as plain data that a worker process can send. */
 export interface JobResult {
@@ -36,6 +58,10 @@ export interface JobResult {
   readonly traceHash: string
   readonly virtualUs: number
   readonly operations: number
+  /** What clients saw. Undefined for a random scenario. */
+  readonly summary: Summary | undefined
+  /** Undefined unless the job has a `failure`. */
+  readonly impact: Impact | undefined
   /**
    * Statistics of the run, by name: which scenario features (profiles) it had, and how often each kind of client, fault
    * and log event occurred.
@@ -47,10 +73,10 @@ export interface JobResult {
   readonly replayCommand: string
 }
 
-export function buildScenario({ seed, file, profiles, timeUs, ...options }: Job): Scenario {
+export function buildScenario({ seed, file, profiles, timeUs, failure, ...options }: Job): Scenario {
   if (file === undefined) return combineProfiles(seed, profiles, { ...options, durationUs: timeUs ?? TIME_US_DEFAULT })
-  const loaded = loadScenario(file)
-  if ('errors' in loaded) throw new Error(loaded.errors.join('\n'))
+  const loaded = failure === undefined ? loadScenario(file) : readScenario(failure.source, file)
+  if ('errors' in loaded) throw new Error(`${file} is invalid: ${JSON.stringify(loaded.errors)}`)
   const scenario = { ...loaded.scenario, durationUs: timeUs ?? loaded.scenario.durationUs }
   return profiles.includes('segments') ? onSegments(seed, scenario) : scenario
 }
@@ -67,14 +93,19 @@ function countProfiles({ file, profiles }: Job, { segments }: Scenario): JobResu
 
 export async function runJob(job: Job, { trace }: { readonly trace: boolean }): Promise<JobResult> {
   const scenario = buildScenario(job)
-  const options = { stopAtFirst: job.stopAtFirst === true }
-  const result = await runOnce(job, scenario, trace ? { ...options, sink: new TraceSink({ write: print }) } : options)
+  const isFile = job.file !== undefined
+  const sink = trace ? new TraceSink({ write: print }, isFile) : undefined
+  const result = await runOnce(job, scenario, { stopAtFirst: job.stopAtFirst === true, ...(sink && { sink }) })
+  sink?.flush()
+  const originUs = isFile ? result.warmUpEndUs : 0
   return {
     seed: job.seed,
-    violations: result.violations.map(formatViolation),
+    violations: result.violations.map((each) => formatViolation({ ...each, atUs: each.atUs - originUs })),
     traceHash: result.traceHash,
     virtualUs: result.virtualUs,
     operations: result.operations,
+    summary: isFile ? summarize(result.timeline()) : undefined,
+    impact: job.failure && measureImpact(result, job.failure.period),
     totals: { ...result.totals, ...countProfiles(job, scenario) },
     options: formatOptions(scenario),
     replayCommand: formatReplayCommand(job)
@@ -86,7 +117,9 @@ export async function runOnce(
   scenario: Scenario,
   options: Omit<RunOptions, 'seed'> & { readonly sink?: RunSink }
 ): Promise<RunResult> {
-  return await runScenario(scenario, { ...options, seed: job.seed })
+  const hasFileTimes = job.file !== undefined
+  const isStrict = hasFileTimes && job.allowsSkips !== true
+  return await runScenario(scenario, { isStrict, hasFileTimes, ...options, seed: job.seed })
 }
 
 export const formatViolation = ({ invariant, atUs, node, partition, text }: Violation): string =>
@@ -140,14 +173,15 @@ export function formatReplayCommand({
   workload,
   timeUs,
   operationsPerSecond,
-  nodes
+  nodes,
+  allowsSkips
 }: Job): string {
   const parts = [
-    'npm run sim --',
-    ...(file === undefined ? ['--only'] : ['--scenario', file]),
+    commandName(),
+    ...(file === undefined ? ['--only'] : [escapeShell(file), ...(allowsSkips === true ? ['--allow-skips'] : [])]),
     ...profiles.map((name) => (name === 'store' && workload !== undefined ? `--store=${workload}` : `--${name}`)),
     '--seed',
-    seed
+    escapeShell(seed)
   ]
   if (timeUs !== undefined) parts.push('--time', `${timeUs / 1000}ms`)
   if (operationsPerSecond !== undefined) parts.push('--ops', String(operationsPerSecond))

@@ -6,22 +6,24 @@ import { createProgressBar } from './progress-bar.ts'
  */
 export class ProgressBar {
   readonly #total: number
+  readonly #unit: string
   readonly #bar: SingleBar | undefined
   readonly #begunMs = performance.now()
   #done = 0
   #failures = 0
   #virtualUs = 0
 
-  constructor(total: number, hasBar: boolean) {
+  constructor(total: number, hasBar: boolean, unit = 'seeds') {
+    this.#unit = unit
     this.#total = total
-    this.#bar = hasBar ? createProgressBar('seeds') : undefined
+    this.#bar = hasBar ? createProgressBar(unit) : undefined
   }
 
   seedDone(failed: boolean, virtualUs: number): void {
     this.#done++
     if (failed) this.#failures++
     this.#virtualUs += virtualUs
-    this.#draw()
+    this.show()
   }
 
   /** Clears the bar before other output. */
@@ -41,9 +43,9 @@ export class ProgressBar {
     return Math.max(0.001, (performance.now() - this.#begunMs) / 1000)
   }
 
-  #draw(): void {
+  show(): void {
     const rate = (count: number): number => count / this.#seconds()
-    const status = `${this.#failures} failed, ${rate(this.#virtualUs / 1_000_000).toFixed(0)} virtual s/s, ${rate(this.#done).toFixed(1)} seeds/s`
+    const status = `${this.#failures} failed, ${rate(this.#virtualUs / 1_000_000).toFixed(0)} virtual s/s, ${rate(this.#done).toFixed(1)} ${this.#unit}/s`
     if (this.#bar?.isActive === true) this.#bar.update(this.#done, { status })
     else this.#bar?.start(this.#total, this.#done, { status })
   }

@@ -10,14 +10,21 @@ import { printError } from './output.ts'
 export const WORKER = '--worker'
 
 /**
- * Runs jobs in `count` processes. `done` gets each result as soon as it is available, and returns whether to continue.
+ * Runs jobs in `count` processes, or with 1 in this one. `done` gets each result as soon as it is available, and returns
+ * whether to continue.
+ * @param trace applies only in this process
  * @throws {Error} if a process exits before its job is done
  */
-export async function runInParallel(
+export async function runAll(
   jobs: readonly Job[],
   count: number,
-  done: (job: Job, result: JobResult) => boolean
+  done: (job: Job, result: JobResult) => boolean,
+  trace = false
 ): Promise<void> {
+  if (count === 1) {
+    for (const job of jobs) if (!done(job, await runJob(job, { trace }))) break
+    return
+  }
   const rest = [...jobs]
   let goesOn = true
   const next = (): Job | undefined => (goesOn ? rest.shift() : undefined)

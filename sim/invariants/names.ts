@@ -162,6 +162,8 @@ export const RUN_GUARANTEES = {
   'bootstrap-agreed': 'a cluster has the durable promises of as many nodes as expected, and keeps them',
   /** Covers the scenario's `check` steps, the responses that its requests must get, and its `expect` section. */
   expectation: 'the scenario has the result that it expects',
+  /** Only for scenario files, and not with `--allow-skips`. */
+  'no-idle-step': 'every step of the scenario runs, and has an effect',
   /** No applied value stays only in memory for ever. */
   'all-stored': 'applied values reach the disk, or are dropped',
   /** No request is still in progress, and a node keeps per-peer state only for the peers that it knows. */

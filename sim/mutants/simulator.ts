@@ -47,7 +47,9 @@ process.on('exit', () => {
 function buildArguments({ scenario, scenarioKind, segments, from, count }: RunRange): string[] {
   const seeds = ['--seeds', String(count), '--from', String(from)]
   if (scenarioKind === 'segment-log') return [scenarioKind, ...seeds]
-  const kind = scenario !== undefined ? ['--scenario', scenario] : ['--only', `--${scenarioKind ?? 'faults'}`]
+  // A step that a mutant happens to prevent is no detection.
+  const kind =
+    scenario !== undefined ? ['--scenario', scenario, '--allow-skips'] : ['--only', `--${scenarioKind ?? 'faults'}`]
   if (segments === true) kind.push('--segments')
   return [...seeds, '--first-failure', '--no-progress', '--jobs', '1', ...kind]
 }

@@ -17,6 +17,8 @@ export interface LinkHost {
   readonly limits: ChannelLimits
   /** Whether the machine at an address has no power, so that it does not even reset connections. */
   isPoweredOff(address: string): boolean
+  /** The one-way delay between the zones of two addresses, in µs. Undefined if all are in one place. */
+  readonly distanceUs: ((from: string, to: string) => number) | undefined
   /** Whether a test wants this frame to be lost. */
   isLost(from: PeerId, to: PeerId, channel: ChannelName): boolean
   /**
@@ -283,7 +285,7 @@ export class VirtualLink {
   #delayUs(number: number): number {
     const { delayUs, jitterUs, tailOneIn, tailUs } = this.#options
     const chance = this.#chance
-    let total = delayUs
+    let total = delayUs + (this.#host.distanceUs?.(this.from, this.to) ?? 0)
     if (jitterUs > 0) total += exponential(jitterUs, chance.uint32(number, PURPOSE.jitter))
     if (chance.oneIn(tailOneIn, number, PURPOSE.tail))
       total += heavyTail(tailUs, chance.uint32(number, PURPOSE.tailLength))

@@ -35,6 +35,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   readonly names = new NameServer()
   /** Whether transports relay for each other (`Scenario.circuitRelay`). */
   hasRelays = false
+  distanceUs: LinkHost['distanceUs']
   looksLocal: TransportNetwork['looksLocal'] = () => false
   /** Tests can replace this function to lose specific frames. */
   isLost: (from: PeerId, to: PeerId, channel: ChannelName) => boolean = () => false

@@ -40,8 +40,8 @@ export function formatMessage(message: RecordedMessage, event: 'sent' | 'deliver
 export const formatFault = (fault: RecordedFault): string =>
   formatLine(fault.atUs, '*', `fault ${fault.step}: ${fault.text}`)
 
-export const formatOperation = (operation: RecordedOperation): string =>
-  formatLine(operation.calledUs, operation.through, operationText(operation))
+export const formatOperation = (operation: RecordedOperation, originUs = 0): string =>
+  formatLine(operation.calledUs - originUs, operation.through, operationText(operation))
 
 export function formatViolation(violation: Violation): string {
   return formatLine(violation.atUs, violation.node ?? '*', `VIOLATED ${violationText(violation)}`)

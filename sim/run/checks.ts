@@ -1,7 +1,7 @@
 import { SYSTEM_PARTITION, unreachable } from '../../src/base/index.ts'
 import type { ClusterObserver } from '../observe/index.ts'
 import type { Check } from '../scenario/actions.ts'
-import { selectNode } from './selectors.ts'
+import { selectNodes } from './selectors.ts'
 import type { SelectionContext } from './selectors.ts'
 import type { VirtualNode, World } from '../world/world.ts'
 
@@ -24,21 +24,22 @@ export function evaluateCheck(
         : `partition ${check.partition} has ${masters.length === 0 ? 'no master' : `the masters ${masters.join(', ')}`}`
     }
     case 'no-master-among': {
-      const names = check.nodes.map((selector) => selectNode(world, selector, context)?.name)
+      const names = check.nodes.flatMap((selector) => selectNodes(world, selector, context)).map(({ name }) => name)
       const masters = mastersOf(world, check.partition).filter((name) => names.includes(name))
       return masters.length === 0
         ? undefined
         : `${masters.join(', ')} is still a master of partition ${check.partition}`
     }
     case 'master': {
-      const wanted = selectNode(world, check.node, context)?.name
+      const wanted = selectNodes(world, check.node, context).map(({ name }) => name)
       const masters = mastersOf(world, check.partition)
-      return wanted !== undefined && masters.length === 1 && masters[0] === wanted
+      return masters.length === 1 && wanted.includes(masters[0]!)
         ? undefined
-        : `${wanted ?? check.node} should be the master of partition ${check.partition}, but the masters are: ${masters.join(', ') || 'none'}`
+        : `${wanted.join(' or ') || check.node} should be the master of partition ${check.partition}, but the masters are: ${masters.join(', ') || 'none'}`
     }
     case 'running': {
-      const node = selectNode(world, check.node, context)
+      const nodes = selectNodes(world, check.node, context)
+      const node = nodes.find(({ driver }) => (driver !== undefined) !== check.running) ?? nodes[0]
       const isRunning = node?.driver !== undefined
       return isRunning === check.running
         ? undefined

@@ -5,6 +5,7 @@ import type { ClientLoad } from '../scenario/scenario.ts'
 import type { VirtualNode, World } from '../world/world.ts'
 import { respondText, OperationHistory } from './history.ts'
 import type { Request } from './history.ts'
+import type { RunEvents } from './timeline.ts'
 
 /** The longest that a client waits before it retries an operation, in µs of simulated time. */
 const RETRY_US_MAX = 200_000
@@ -36,6 +37,10 @@ interface Waiting {
 /** The clients of a simulated cluster: they send requests to nodes, record the responses, and retry. */
 export class ClientWorkload {
   readonly history = new OperationHistory()
+  /** The requests that found no running node. They are not in `history`, since no node has seen them. */
+  readonly unsent: Array<RunEvents['operations'][number]> = []
+  /** Whether clients pass over a stopping node that refuses connections, as real ones do. */
+  avoidsClosedNodes = false
   readonly #world: World
   readonly #seed: string
   readonly #listener: ClientsListener
@@ -83,8 +88,8 @@ export class ClientWorkload {
   #operation(load: ClientLoad, number: number, attempt: number): void {
     const random = new Prng(`${this.#seed}/operation ${number}/${attempt}`)
     // Include revoked nodes that still run, because clients do not know of a revocation.
-    const running = [...this.#world.nodes.values(), ...this.#world.withoutReplicas].filter(
-      ({ driver }) => driver !== undefined
+    const running = [...this.#world.nodes.values(), ...this.#world.withoutReplicas].filter(({ driver, isOpen }) =>
+      this.avoidsClosedNodes ? isOpen : driver !== undefined
     )
     const node = running.length === 0 ? undefined : running[random.below(running.length)]
     const dice = random.below(load.sets + load.deletes + load.gets)
@@ -96,6 +101,7 @@ export class ClientWorkload {
         })
     }
     if (node === undefined) {
+      this.refuse(kind, `key-${number % load.keys}`)
       retry()
       return
     }
@@ -114,6 +120,12 @@ export class ClientWorkload {
     // run.
     if (number % LOCAL_READ_EVERY === 0 && node.driver !== undefined)
       this.send(node, { ...request, kind: 'get', value: undefined, consistency: 'local' }, () => {})
+  }
+
+  /** Records a request that finds no running node. */
+  refuse(kind: Request['kind'], key: string): void {
+    const { nowUs } = this.#world.events
+    this.unsent.push({ kind, key, through: undefined, calledUs: nowUs, endedUs: nowUs, response: 'refused' })
   }
 
   /**
@@ -160,7 +172,7 @@ export class ClientWorkload {
             { timeoutMs },
             respond
           )
-    if (!isSent) this.#lose(number)
+    if (!isSent) this.#lose(number, 'refused')
   }
 
   /**
@@ -177,14 +189,14 @@ export class ClientWorkload {
   /** A process has ended: its in-flight requests get no response, and their outcome is unknown. */
   onNodeEnded(node: VirtualNode): void {
     for (const [number, waiting] of this.#waiting)
-      if (waiting.node === node && waiting.processNumber !== node.processNumber) this.#lose(number)
+      if (waiting.node === node && waiting.processNumber !== node.processNumber) this.#lose(number, 'lost')
   }
 
-  #lose(number: number): void {
+  #lose(number: number, response: 'lost' | 'refused'): void {
     const waiting = this.#waiting.get(number)
     if (waiting === undefined) return
     this.#waiting.delete(number)
-    this.history.recordLost(number)
+    this.history.recordLost(number, this.#world.events.nowUs, response)
     waiting.over(undefined)
   }
 }

@@ -19,6 +19,7 @@ interface Entry {
   readonly request: Request
   readonly calledUs: number
   returnedUs: number | undefined
+  endedUs: number | undefined
   response: string
   value: string | undefined
   /** The revision of the key, or of its partition if the key was missing. Undefined if the response had no revision. */
@@ -49,6 +50,8 @@ const unseen = (known: readonly Entry[], writes: readonly Entry[]): Entry | unde
 
 /** All requests of clients, with their responses. */
 export class OperationHistory {
+  /** The virtual time that texts give as 0, in µs. */
+  originUs = 0
   readonly #entries: Entry[] = []
   #acknowledgedCount = 0
 
@@ -69,6 +72,7 @@ export class OperationHistory {
       request,
       calledUs,
       returnedUs: undefined,
+      endedUs: undefined,
       response: 'open',
       value: request.kind === 'set' ? request.value : undefined,
       revision: undefined,
@@ -81,6 +85,7 @@ export class OperationHistory {
   recordResponse(number: number, result: KvResponse, atUs: number): boolean {
     const entry = this.#entries[number]!
     entry.response = respondText(result)
+    entry.endedUs = atUs
     if (result.kind === 'failed') return false
     entry.returnedUs = atUs
     if ('revision' in result) entry.revision = result.revision
@@ -90,9 +95,9 @@ export class OperationHistory {
     return true
   }
 
-  /** The process that received the request has ended without responding. */
-  recordLost(number: number): void {
-    this.#entries[number]!.response = 'lost'
+  /** The request gets no response: the process that received it has ended, or has `refused` the connection. */
+  recordLost(number: number, atUs?: number, response: 'lost' | 'refused' = 'lost'): void {
+    Object.assign(this.#entries[number]!, { response, endedUs: atUs })
   }
 
   /**
@@ -200,7 +205,7 @@ export class OperationHistory {
           ? unseen(known, writes.get(read.request.key) ?? [])
           : known.find(({ revision = 0 }) => revision > (read.revision ?? 0))
       if (newer !== undefined)
-        return `${this.text(read.number)} with revision ${read.revision}, at most ${read.ageMsMax} ms old, though ${this.text(newer.number)} with revision ${newer.revision} at ${(newer.returnedUs ?? 0) / 1000} ms`
+        return `${this.text(read.number)} with revision ${read.revision}, at most ${read.ageMsMax} ms old, though ${this.text(newer.number)} with revision ${newer.revision} at ${((newer.returnedUs ?? 0) - this.originUs) / 1000} ms`
     }
     return undefined
   }
@@ -214,11 +219,11 @@ export class OperationHistory {
       value
     } = this.#entries[number]!
     const what = value === undefined ? '' : ` ${JSON.stringify(value)}`
-    return `#${number} ${kind} ${key}${kind === 'get' ? '' : what} through ${through} at ${calledUs / 1000} ms, returned ${response}${kind === 'get' ? what : ''}`
+    return `#${number} ${kind} ${key}${kind === 'get' ? '' : what} through ${through} at ${(calledUs - this.originUs) / 1000} ms, returned ${response}${kind === 'get' ? what : ''}`
   }
 
   records(): RecordedOperation[] {
-    return this.#entries.map(({ number, request, calledUs, returnedUs, response, value }) => ({
+    return this.#entries.map(({ number, request, calledUs, returnedUs, endedUs, response, value }) => ({
       number,
       kind: request.kind,
       key: request.key,
@@ -226,6 +231,8 @@ export class OperationHistory {
       through: request.through,
       calledUs,
       returnedUs,
+      endedUs,
+      isLocal: request.consistency === 'local',
       response
     }))
   }

@@ -47,14 +47,18 @@ export const addressesOf = (world: World): Multiaddr[] => [...world.nodes.values
 export class NetworkFaultInjector {
   readonly #world: World
   readonly #activeFaults: ActiveFaultSet
+  readonly #onNoEffect: (reason: string) => void
   #losses: Loss[] = []
 
-  constructor(world: World, activeFaults: ActiveFaultSet) {
+  /** @param onNoEffect called with the reason if the fault that is being injected affects no link */
+  constructor(world: World, activeFaults: ActiveFaultSet, onNoEffect: (reason: string) => void) {
     this.#world = world
+    this.#onNoEffect = onNoEffect
     this.#activeFaults = activeFaults
   }
 
   cut(cuts: readonly DirectedCut[]): void {
+    if (cuts.length === 0) this.#onNoEffect('it cuts no link between two nodes')
     for (const [from, to] of cuts) this.#world.network.cut(from, to)
   }
 
@@ -79,6 +83,21 @@ export class NetworkFaultInjector {
       default:
         unreachable(action)
     }
+  }
+
+  /** Cuts a zone or a machine off. Its nodes still reach each other. */
+  isolateTogether(
+    { direction }: AroundAction & { readonly do: 'isolate' },
+    nodes: readonly VirtualNode[],
+    note: Note
+  ): void {
+    const inside = nodes.map(({ address }) => address)
+    const outside = addressesOf(this.#world).filter((address) => !inside.includes(address))
+    note(
+      `isolate ${list(nodes)} (${direction})`,
+      nodes.map(({ name }) => name)
+    )
+    this.cut(inside.flatMap((address) => isolate(outside, address, direction)))
   }
 
   /**
@@ -154,13 +173,14 @@ export class NetworkFaultInjector {
         return
       }
       case 'link': {
-        const from = action.from === 'all' ? [...world.nodes.values()] : names([action.from])
-        const to = action.to === 'all' ? [...world.nodes.values()] : names([action.to])
+        const from = names([action.from])
+        const to = names([action.to])
         const pairs = from.flatMap((a) => to.filter((b) => b !== a).map((b) => [a, b] as const))
         note(
           `link ${list(from)} → ${list(to)}: ${JSON.stringify(action.set)}`,
           from.map((node) => node.name)
         )
+        if (pairs.length === 0) this.#onNoEffect('it names no link between two nodes')
         for (const [a, b] of pairs) world.network.setLink(a.address, b.address, action.set)
         const end = (): void => {
           for (const [a, b] of pairs) world.network.setLink(a.address, b.address, undefined)

@@ -15,9 +15,13 @@ export interface RecordedOperation {
   readonly calledUs: number
   /** When the operation returned successfully, in µs. Undefined if it got no response, or an error. */
   readonly returnedUs: number | undefined
+  /** When the client got any response, or lost its connection. */
+  readonly endedUs?: number | undefined
+  /** Whether it is a local read, which may return a stale value. */
+  readonly isLocal?: boolean
   /**
-   * `ok`, `missing`, `unavailable` (nothing was changed), `unknown`, `open` (in flight) or `lost` (the node's process
-   * ended).
+   * `ok`, `missing`, `unavailable` (nothing was changed), `unknown`, `open` (in flight), `lost` (the node's process
+   * ended) or `refused` (the node took no connections).
    */
   readonly response: string
 }

@@ -10,6 +10,8 @@ import type { RecordedFault, RecordedOperation } from './recording.ts'
 
 /** Receives everything that happens in a run, for a trace or a report. */
 export interface RunSink {
+  /** The warm-up has ended. */
+  begin?(atUs: number): void
   fact(fact: Fact): void
   sent(atUs: number, from: string, to: string, channel: ChannelName, payload: Uint8Array): void
   delivered(atUs: number, from: string, to: string, channel: ChannelName, payload: Uint8Array): void

@@ -11,21 +11,28 @@ import { ClusterObserver } from '../observe/index.ts'
 import type { Fact, Violation } from '../observe/index.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import { StoreRun, EventCounters } from '../store/index.ts'
+import { findExceededBounds, summarize } from '../summary/index.ts'
+import type { Timeline } from '../summary/index.ts'
 import { hasTwoPhaseSteps, TwoPhaseRun } from '../two-phase/index.ts'
 import { addressAt, namedOrigin } from '../world/identities.ts'
 import { World } from '../world/world.ts'
 import type { VirtualNode } from '../world/world.ts'
 import { newestMap } from './safety.ts'
+import type { SafetyContext } from './safety.ts'
 import { StepExecutor } from './step-executor.ts'
 import { ClientWorkload } from './client-workload.ts'
 import { AdminCommandRunner } from './admin-command-runner.ts'
 import { BootstrapChecker } from './bootstrap-checker.ts'
 import type { OperationHistory } from './history.ts'
+import { IdleStepTracker } from './idle-steps.ts'
 import { LongPause } from './long-pause.ts'
 import { waitForPlacement } from './placement.ts'
+import { ProbeWorkload } from './probes.ts'
+import type { RecordedFault } from './recording.ts'
 import { RunEventDispatcher } from './run-event-dispatcher.ts'
 import type { RunSink } from './run-event-dispatcher.ts'
 import { tappedLogger } from './settings-checker.ts'
+import { buildTimeline, partitionsMaxOf } from './timeline.ts'
 import { StepTriggerTable } from './triggers.ts'
 import type { Occurrence } from './triggers.ts'
 import { isBrief, verify } from './verify.ts'
@@ -36,6 +43,12 @@ export interface RunOptions {
   readonly seed: string
   /** Ends the run at the first unexpected violation, which speeds up a search for failing runs. */
   readonly stopAtFirst?: boolean
+  /** Whether a step that does nothing is a violation. Random scenarios have many such steps. */
+  readonly isStrict?: boolean
+  /** Whether the texts of violations count time from the end of the warm-up, as a file does. */
+  readonly hasFileTimes?: boolean
+  /** Called when the warm-up has ended, to look at the cluster. */
+  readonly onWarm?: (cluster: SafetyContext) => void
   /** Receives everything that happens, for a trace or a report. */
   readonly sink?: RunSink
   readonly log?: (node: string) => Logger
@@ -52,8 +65,10 @@ export interface RunResult {
   readonly acknowledged: number
   /** How many of the scenario's steps were executed, for each kind of action. */
   readonly faults: ReadonlyMap<string, number>
-  /** The ids of the steps that inject a fault or give a command, but had no effect in this run. */
-  readonly skippedSteps: readonly number[]
+  /** What clients saw. It is built on demand, since random seeds do not need it. */
+  timeline(): Timeline
+  /** How many keys of the probes have lost an acknowledged write. 0 without probes or without healing. */
+  readonly lostKeyCount: number
   /** Event counters of the store's clients and of the nodes' `SegmentLog`s. Empty if the scenario uses neither. */
   readonly totals: Readonly<Record<string, number>>
   readonly history: OperationHistory
@@ -75,8 +90,6 @@ const VIOLATIONS_MAX = 1000
  * A node that exited on its own is restarted after this delay, in µs of virtual time, as if by a process supervisor.
  */
 const SUPERVISOR_US = 500_000
-/** Requests and checks, which leave no note in the trace. */
-const UNNOTED_ACTIONS: ReadonlySet<string> = new Set(['set', 'delete', 'get', 'batch', 'cold-keys', 'check'])
 
 /**
  * Runs a scenario: the nodes start, clients send requests, and faults are injected and finally all ended. The
@@ -90,7 +103,10 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
 class ScenarioRun {
   readonly #scenario: Scenario
   readonly #options: RunOptions
-  readonly #notedSteps = new Set<number>()
+  readonly #idleSteps = new IdleStepTracker()
+  readonly #faults: RecordedFault[] = []
+  readonly #elections: Array<Timeline['elections'][number]> = []
+  readonly #probes: ProbeWorkload | undefined
   readonly #world: World
   readonly #names: readonly string[]
   readonly #violations: Violation[] = []
@@ -124,6 +140,7 @@ class ScenarioRun {
       flushUsMax: scenario.disk.flushUsMax,
       turnUs: scenario.turnUs,
       tuning: scenario.isProduction ? { ...defaultTuning, ...scenario.tuning } : scenario.tuning,
+      rttUs: scenario.rttUs,
       hasSilentPowerLoss: scenario.isProduction === true,
       segments: scenario.segments,
       log: (node) =>
@@ -193,6 +210,9 @@ class ScenarioRun {
       },
       scenario.segments?.paddedOneIn
     )
+    this.#clients.avoidsClosedNodes = scenario.isProduction === true
+    if (scenario.probesEveryUs !== undefined)
+      this.#probes = new ProbeWorkload(world, this.#clients, partitionsMaxOf(scenario))
     this.#commands = new AdminCommandRunner(world, seed)
     this.#actions = new StepExecutor({
       world,
@@ -202,14 +222,18 @@ class ScenarioRun {
       observer: this.#observer,
       commands: this.#commands,
       twoPhase: this.#twoPhase,
+      idleSteps: this.#idleSteps,
       coordinator: () => this.#coordinator,
       violate: (invariant, text, node) => {
         this.#violate(invariant, text, node)
       },
       note: (step, text, nodes) => {
-        this.#notedSteps.add(step)
+        const fault = { atUs: world.events.nowUs, step, text, nodes }
+        this.#idleSteps.onNoted(step)
+        this.#probes?.onStep()
+        this.#faults.push(fault)
         this.#hash.text(text)
-        options.sink?.fault({ atUs: world.events.nowUs, step, text, nodes })
+        options.sink?.fault(fault)
       }
     })
     this.#triggers = new StepTriggerTable(scenario.steps, (step, node, delayUs) => {
@@ -260,9 +284,20 @@ class ScenarioRun {
     let warmUpEndUs = 0
     let healedUs: number | undefined
     let linearizations: Linearizations = new Map()
+    let lostKeyCount = 0
+    const { history, unsent } = this.#clients
+    const timeline = (): Timeline =>
+      buildTimeline(scenario, warmUpEndUs, {
+        operations: [...history.records(), ...unsent],
+        faults: this.#faults,
+        elections: this.#elections
+      })
     try {
       await this.#warmUp()
       warmUpEndUs = world.events.nowUs
+      if (this.#options.hasFileTimes === true) history.originUs = warmUpEndUs
+      this.#options.sink?.begin?.(warmUpEndUs)
+      this.#options.onWarm?.({ world, observer: this.#observer })
       await this.#chaos(warmUpEndUs)
       if (scenario.expect.heals && !this.#isOver) {
         this.#heal()
@@ -306,7 +341,9 @@ class ScenarioRun {
       }
       if (!this.#isOver) {
         await this.#twoPhase?.verify(this.#actions.lost)
+        if (scenario.expect.heals) lostKeyCount = (await this.#probes?.countLost()) ?? 0
         this.#cutPower()
+        this.#checkOutcome(timeline)
       }
     } catch (error) {
       if (error instanceof LeakError) this.#violate('determinism', error.message)
@@ -324,14 +361,22 @@ class ScenarioRun {
       operations: this.#clients.history.count,
       acknowledged: this.#clients.history.acknowledgedCount,
       faults: this.#actions.counts,
-      skippedSteps: scenario.steps
-        .filter(({ id, action }) => !UNNOTED_ACTIONS.has(action.do) && !this.#notedSteps.has(id))
-        .map(({ id }) => id),
-      history: this.#clients.history,
+      timeline,
+      lostKeyCount,
+      history,
       linearizations,
       warmUpEndUs,
       healedUs
     }
+  }
+
+  /** Checks that the steps have done something, and what clients saw. */
+  #checkOutcome(timeline: () => Timeline): void {
+    const { bounds } = this.#scenario.expect
+    const idle = this.#options.isStrict === true ? this.#idleSteps.explain(this.#scenario) : []
+    for (const text of idle) this.#violate('no-idle-step', text)
+    if (bounds !== undefined)
+      for (const text of findExceededBounds(bounds, summarize(timeline()).total)) this.#violate('expectation', text)
   }
 
   async #pauseLong(): Promise<void> {
@@ -488,6 +533,7 @@ class ScenarioRun {
           if (this.#isChaos) this.#actions.execute(step, undefined)
         })
     if (scenario.clients !== undefined) this.#clients.run(scenario.clients, scenario.durationUs)
+    if (scenario.probesEveryUs !== undefined) this.#probes?.run(scenario.probesEveryUs, scenario.durationUs)
     this.#store?.start()
     const endUs = startUs + scenario.durationUs
     while (world.events.nowUs < endUs && !this.#isOver)
@@ -517,7 +563,10 @@ class ScenarioRun {
     this.#options.sink?.fact(fact)
     if (fact.kind === 'won') {
       if (fact.partition === SYSTEM_PARTITION) this.#coordinator = fact.node
-      else this.#masterChanges++
+      else {
+        this.#masterChanges++
+        this.#elections.push({ atUs: fact.atUs, node: fact.node })
+      }
     }
     if (fact.kind === 'installing' || fact.kind === 'installed')
       this.#actions.damage[fact.kind](fact.node, fact.partition)

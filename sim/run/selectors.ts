@@ -1,4 +1,5 @@
 import type { Prng } from '../../src/base/index.ts'
+import { domainsOf } from '../scenario/selector.ts'
 import type { VirtualNode, World } from '../world/world.ts'
 
 /**
@@ -6,7 +7,7 @@ import type { VirtualNode, World } from '../world/world.ts'
  * node.
  */
 export interface SelectionContext {
-  /** The node on which the event that triggered the step occurred; undefined if the step runs at a fixed time. */
+  /** The node on which the step's event occurred. If the step has a fixed time, what the last step on nodes chose. */
   readonly it: string | undefined
   /**
    * The node that last became master of the system partition, which replicates the cluster map. Undefined if there has
@@ -39,9 +40,22 @@ export function selectNode(world: World, selector: string, context: SelectionCon
       return context.coordinator === undefined ? undefined : world.nodes.get(context.coordinator)
     default:
   }
+  if (isDomain(selector)) return draw(selectNodes(world, selector, context), random)
   const [, role, partition] = /^(master|slave) of (\d+)$/.exec(selector) ?? []
   if (role === undefined) return world.nodes.get(selector)
   return draw(holders(world, Number(partition), role === 'master' ? 'master' : 'slave'), random)
+}
+
+const isDomain = (selector: string): boolean => /^(zone|machine) /.test(selector)
+
+/** Like `selectNode`, but `all`, `zone Z` and `machine M` give all their nodes. */
+export function selectNodes(world: World, selector: string, context: SelectionContext): VirtualNode[] {
+  const all = [...world.nodes.values()]
+  if (selector === 'all') return all
+  if (selector === 'it' && isDomain(context.it ?? '')) return selectNodes(world, context.it!, context)
+  if (isDomain(selector)) return all.filter(({ zones }) => domainsOf([zones]).includes(selector))
+  const node = selectNode(world, selector, context)
+  return node === undefined ? [] : [node]
 }
 
 /**

@@ -23,8 +23,11 @@ import type { Request } from './history.ts'
 import { ActiveFaultSet } from './active-fault-set.ts'
 import { addressesOf, NetworkFaultInjector } from './network-fault-injector.ts'
 import { QuorumLossRunner } from './quorum-loss.ts'
+import { explainNoEffect } from './idle-steps.ts'
+import type { IdleStepTracker } from './idle-steps.ts'
+import { restartInTurn } from './rolling-restart.ts'
 import { canSpare } from './safety.ts'
-import { selectNode } from './selectors.ts'
+import { selectNode, selectNodes } from './selectors.ts'
 import type { SelectionContext } from './selectors.ts'
 import { NonMemberTrafficInjector } from './non-member-traffic-injector.ts'
 import { NoReplicaMemberRunner } from './no-replica-member-runner.ts'
@@ -37,6 +40,7 @@ export interface ActionContext {
   readonly observer: ClusterObserver
   readonly commands: AdminCommandRunner
   readonly twoPhase: TwoPhaseRun | undefined
+  readonly idleSteps: IdleStepTracker
   /**
    * The node that last became master of the system partition, which replicates the cluster map. Undefined if there has
    * been no master yet.
@@ -61,6 +65,7 @@ const DAMAGE: ReadonlySet<DiskFault> = new Set([
 ])
 /** How often a condition is polled, in µs of virtual time. */
 const CHECK_EVERY_US = 10_000
+const NO_NODE_FOR_REQUEST = 'the node that was to get the request is not running'
 
 type LoseAction = Extract<Action, { readonly do: 'lose' }>
 type EditAction = Extract<Action, { readonly do: 'edit' }>
@@ -96,6 +101,9 @@ export class StepExecutor {
   readonly #activeFaults: ActiveFaultSet
   readonly #network: NetworkFaultInjector
   readonly #nonMembers: NonMemberTrafficInjector
+  /** The id of the step that is being executed. */
+  #stepId = 0
+  #lastNode: string | undefined
   #isOver = false
 
   constructor(context: ActionContext) {
@@ -106,7 +114,7 @@ export class StepExecutor {
     this.quorumLoss = new QuorumLossRunner(context.world, context.twoPhase)
     this.deploys = new RollingDeployRunner(context, this.lost)
     this.#activeFaults = new ActiveFaultSet(context.world)
-    this.#network = new NetworkFaultInjector(context.world, this.#activeFaults)
+    this.#network = new NetworkFaultInjector(context.world, this.#activeFaults, (reason) => this.#skip(reason))
     this.withoutReplicas = new NoReplicaMemberRunner(context.world, this.#activeFaults, (...given) =>
       context.violate(...given)
     )
@@ -128,8 +136,10 @@ export class StepExecutor {
   execute(step: Step, triggerNode: string | undefined): void {
     const { action } = step
     const { world, seed } = this.#context
+    this.#stepId = step.id
+    this.#context.idleSteps.onExecuted(step.id)
     const selection: SelectionContext = {
-      it: triggerNode,
+      it: triggerNode ?? this.#lastNode,
       coordinator: this.#context.coordinator(),
       random: new Prng(`${seed}/step ${step.id}`)
     }
@@ -138,10 +148,20 @@ export class StepExecutor {
       this.#toWorld(step, action, selection)
       return
     }
-    const node = selectNode(world, action.node, selection)
-    if (node === undefined) return
+    const nodes = selectNodes(world, action.node, selection)
+    this.#lastNode = nodes.length === 1 ? nodes[0]!.name : action.node
+    if (nodes.length === 0) return this.#skip(`there is no ${action.node} at that time`)
     this.#count(action)
-    this.#toNode(step, action, node, selection)
+    const reasons = nodes.flatMap((node) => explainNoEffect(action, node) ?? [])
+    if (reasons.length === nodes.length) this.#skip(reasons.join(', '))
+    if (action.do === 'isolate' && nodes.length > 1)
+      this.#network.isolateTogether(action, nodes, (text, names = []) => this.#context.note(step.id, text, names))
+    else for (const node of nodes) this.#toNode(step, action, node, selection)
+  }
+
+  /** Says why the step that is being executed has no effect. */
+  #skip(reason: Parameters<IdleStepTracker['skip']>[1]): void {
+    this.#context.idleSteps.skip(this.#stepId, reason)
   }
 
   #count(action: Action): void {
@@ -160,7 +180,7 @@ export class StepExecutor {
         note(
           `crash ${name}, losing ${action.loses}${action.effects === 0 ? '' : `, after ${action.effects} more effects`}`
         )
-        if (action.effects > 0) node.limitEffects(action.effects, action.loses)
+        if (action.effects > 0) this.#crashAfterEffects(node, action)
         else world.fail(name, action.loses)
         if (action.restartUs !== undefined) this.#startLater(step, name, action.restartUs)
         return
@@ -232,8 +252,16 @@ export class StepExecutor {
     }
   }
 
+  #crashAfterEffects(node: VirtualNode, { effects, loses }: Action & { readonly do: 'crash' }): void {
+    const { processNumber } = node
+    node.limitEffects(effects, loses)
+    this.#skip(() =>
+      node.processNumber === processNumber ? `${node.name} did not have ${effects} more effects` : undefined
+    )
+  }
+
   #leave(name: string, through: VirtualNode | undefined, note: (text: string) => void): void {
-    if (through?.driver === undefined) return
+    if (through?.driver === undefined) return this.#skip(NO_NODE_FOR_REQUEST)
     note(`${name} leaves, requested through ${through.name}`)
     this.#context.commands.leave(name, through)
   }
@@ -351,7 +379,9 @@ export class StepExecutor {
   #lose({ replacedUs, declaredUs }: LoseAction, node: VirtualNode, note: (text: string) => void): void {
     const { world, commands } = this.#context
     const { name, peer } = node
-    if (node.isGone || node.isStolen || !canSpare(this.#context, node)) return
+    if (node.isGone || node.isStolen) return this.#skip(`${name} is lost or revoked already`)
+    if (!canSpare(this.#context, node))
+      return this.#skip(`a partition or the map would lose its majority with ${name}; "recover" simulates that`)
     note(`${name} is permanently lost`)
     world.powerOff(name)
     world.lose(name)
@@ -368,14 +398,14 @@ export class StepExecutor {
   #recover(selectors: readonly string[], selection: SelectionContext, note: (text: string) => void): void {
     const { world } = this.#context
     if (this.quorumLoss.hasBegun) return
-    for (const selector of selectors) {
-      const node = selectNode(world, selector, selection)
-      if (node === undefined || node.isGone || this.lost.size === world.nodes.size - 1) continue
-      note(`${node.name} is permanently lost, and the cluster is to be recovered`)
-      world.powerOff(node.name)
-      world.lose(node.name)
-      this.lost.add(node.name)
-    }
+    for (const selector of selectors)
+      for (const node of selectNodes(world, selector, selection)) {
+        if (node.isGone || this.lost.size === world.nodes.size - 1) continue
+        note(`${node.name} is permanently lost, and the cluster is to be recovered`)
+        world.powerOff(node.name)
+        world.lose(node.name)
+        this.lost.add(node.name)
+      }
     this.quorumLoss.begin([...this.lost])
   }
 
@@ -430,9 +460,10 @@ export class StepExecutor {
       this.#context.note(step.id, text, nodes)
     }
     const names = (selectors: readonly string[]): VirtualNode[] =>
-      selectors.map((selector) => selectNode(world, selector, selection)).filter((node) => node !== undefined)
+      selectors.flatMap((selector) => selectNodes(world, selector, selection))
     switch (action.do) {
       case 'crash-all':
+        if (![...world.nodes.values()].some(({ isUp }) => isUp)) this.#skip('no node is running')
         note(`crash all, losing ${action.loses}`)
         for (const node of world.nodes.values()) {
           if (!node.isUp) continue
@@ -441,6 +472,13 @@ export class StepExecutor {
             this.#startLater(step, node.name, action.restartUs + selection.random.below(1 + action.restartUs))
         }
         return
+      case 'restart': {
+        const nodes = names([action.nodes])
+        if (nodes.every(({ driver }) => driver === undefined)) return this.#skip('it names no running node')
+        return restartInTurn({ world, activeFaults: this.#activeFaults }, nodes, action.downUs, note, (waitsFor) =>
+          this.#context.idleSteps.skip(step.id, `at the end of the scenario it still waited for ${waitsFor}`)
+        )
+      }
       case 'without-replicas':
         note(`${action.count} members without replicas come and go`)
         this.withoutReplicas.begin(action, selection.random)
@@ -490,16 +528,18 @@ export class StepExecutor {
       case 'replay':
       case 'garble':
       case 'rumour': {
-        const [from] = names([action.from])
-        const [to] = names([action.to])
-        if (from === undefined || to === undefined || from === to) return
-        this.#network.toLink(action, from, to, note, selection)
+        const [senders, receivers] = [names([action.from]), names([action.to])]
+        const pairs = senders.flatMap((from) => receivers.filter((to) => to !== from).map((to) => [from, to] as const))
+        if (pairs.length === 0) this.#skip('it names no link between two nodes')
+        for (const [from, to] of pairs) this.#network.toLink(action, from, to, note, selection)
         return
       }
       case 'scale':
       case 'cancel-plan': {
         const [through] = names([action.through])
-        if (through?.driver === undefined) return
+        if (through?.driver === undefined) return this.#skip(NO_NODE_FOR_REQUEST)
+        if (action.do === 'scale' && isAtRest(through, action.partitions))
+          this.#skip(`the cluster has ${action.partitions} partitions already`)
         note(
           action.do === 'scale'
             ? `scale to ${action.partitions} partitions through ${through.name}`
@@ -643,6 +683,7 @@ export class StepExecutor {
       case 'bit-rot-meta': {
         const what = fault.slice('bit-rot-'.length) as 'log' | 'data' | 'meta'
         const rotten = disk.rot(what, new Prng(`${this.#context.seed}/${name}/rot`))
+        if (rotten === undefined) this.#skip(`${name} has no such record`)
         note(`a bit of ${name}'s ${what} flips: ${rotten ?? 'there is none'}`)
         return
       }
@@ -660,6 +701,7 @@ export class StepExecutor {
           'expectation',
           `step ${step.id}: ${action.through} is not running and cannot take requests`
         )
+      else this.#skip(NO_NODE_FOR_REQUEST)
       return
     }
     const request: Request = {
@@ -714,6 +756,11 @@ export class StepExecutor {
       world.startIfStopped(name)
     })
   }
+}
+
+function isAtRest({ driver }: VirtualNode, partitions: number): boolean {
+  const map = driver?.map()
+  return map?.partitions.length === partitions && map.plan === undefined
 }
 
 const ms = (us: number): string => `${us / 1000} ms`

@@ -19,6 +19,7 @@ import { StalledPlanDetector } from './stalled-plan-detector.ts'
 import { dispensableRelay, findRouteViolation, spareRelays } from './relays.ts'
 import { checkMembershipConvergence } from './membership-convergence.ts'
 import { groupsOf, hasIntactReplica, computeTolerance, findWeakGroup } from './safety.ts'
+import { partitionsMaxOf } from './timeline.ts'
 import { claimedZones, findClaimViolation, hasZones, findSpreadViolation } from './zones.ts'
 
 /**
@@ -498,12 +499,7 @@ async function checkWrites({ world, scenario, clients, lost, violate }: VerifyCo
   await settles(world, () => !world.running().some((node) => knowsOnlyLostMembers(world, node)), OUTDATED_MAP_MS)
   const startUs = world.events.nowUs
   // A resharding may still be in progress, so use the highest number of partitions that occurs in the scenario.
-  const partitions = Math.max(
-    scenario.partitions,
-    ...scenario.steps.map(({ action }) =>
-      action.do === 'scale' || action.do === 'edit' ? (action.partitions ?? 0) : 0
-    )
-  )
+  const partitions = partitionsMaxOf(scenario)
   // Runs with one of `BRIEF_WORKLOADS` check only one node, because their clients have just written through all nodes.
   for (const node of world.running().slice(0, hasCheapLoad(scenario) || hasTwoPhaseSteps(scenario) ? 1 : undefined)) {
     for (let partition = 0; partition < partitions; partition++) {

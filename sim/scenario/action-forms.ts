@@ -36,6 +36,8 @@ const FACTOR_MAX = 1_000_000
 const NAME_SIZE_MAX = 100
 const VALUE_SIZE_MAX = 65_536
 const REQUEST_TIMEOUT_US = 5_000_000
+/** About as long as a real process takes to start. */
+const DOWN_US = 1_000_000
 const INVITE_TTL_US = 600_000_000
 
 const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'kv', 'pubsub']
@@ -140,6 +142,7 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
   start: onlyNode,
   'start-all': nothing,
   stop: onlyNode,
+  restart: form({ nodes: required('node', selectorOrAll), downUs: defaulted('down', duration, DOWN_US) }, 'node'),
   wipe: onlyNode,
   lose: form({ node, replacedUs: replaced, declaredUs: defaulted('declared', optional(duration), undefined) }, 'node'),
   pause: form({ node, forUs: required('for', period) }),

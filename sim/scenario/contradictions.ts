@@ -55,7 +55,7 @@ export function findContradictions(
   for (const error of validateTuning(scenario.tuning)) report(at('tuning'), `tuning: ${error}`)
   if (clients !== undefined && clients.sets + clients.deletes + clients.gets === 0)
     report(at('clients'), 'clients have no operations: give sets, deletes or gets a weight above 0')
-  if (clients !== undefined && scenario.store?.workloads.includes('clears') === true)
+  if ((clients ?? scenario.probesEveryUs) !== undefined && scenario.store?.workloads.includes('clears') === true)
     report(at('store'), 'the workload "clears" would delete the keys of the other clients')
   const unsupported = scenario.segments && validateForSegments(scenario)
   if (unsupported !== undefined) report(at('segments'), unsupported)

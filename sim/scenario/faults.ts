@@ -5,14 +5,14 @@ import type { NameFault } from '../network/name-server.ts'
 /**
  * Selects a node: `node3`; `any`, `any running`, `any stopped`; `master of P`, `slave of P` for partition P;
  * `coordinator`. In a step that waits for an event, `it` is the node of that event. If several nodes match, one is
- * drawn at random, with the step's id as the seed. If none matches, the step is skipped.
+ * drawn at random, with the step's id as the seed. If none matches, the step is skipped. `zone Z` and `machine M`
+ * select all their nodes, or one of them where an action can use only one.
  */
 export type NodeSelector = string
 
 /**
- * Which unflushed writes a crash loses. `everything`: all of them, as after a power failure. `tail`: the later ones, as
- * after a power failure while the disk writes. `subset`: a random subset. `nothing`: none, because only the process was
- * killed.
+ * Which unflushed writes a crash loses. `everything`: all of them, in a power failure. `tail`: the later ones.
+ * `subset`: a random subset. `nothing`: none, as after a kill. Only a power failure leaves connections open.
  */
 export type CrashLoss = 'everything' | 'tail' | 'subset' | 'nothing'
 
@@ -45,6 +45,8 @@ export type Fault =
   | { readonly do: 'start-all' }
   /** Stops a node gracefully: it first transfers its Raft leaderships, and tells its peers that it is stopping. */
   | { readonly do: 'stop'; readonly node: NodeSelector }
+  /** Restarts nodes gracefully, each once the previous one is ready. `downUs` is the time from its exit to its start. */
+  | { readonly do: 'restart'; readonly nodes: NodeSelector; readonly downUs: number }
   /** Deletes the data directory, and with it the node's identity. The node starts again with a new peer id. */
   | { readonly do: 'wipe'; readonly node: NodeSelector }
   /**

@@ -13,10 +13,12 @@ export interface Context {
   readonly nodes: number
   readonly partitions: number
   /**
-   * Whether the node selector `it` is valid here. It selects the node on which an event occurred, so only steps that
-   * wait for an event can use it.
+   * Whether the node selector `it` is valid here. It selects the node on which the step's event occurred, or else that
+   * of the previous step.
    */
   readonly hasIt: boolean
+  /** The selectors of the scenario's zones and machines, such as `zone west`. Undefined if they are not known. */
+  readonly domains?: readonly string[] | undefined
 }
 
 /** A value that was read, or undefined if it is invalid. In that case, the error has already been reported. */

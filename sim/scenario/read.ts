@@ -3,12 +3,24 @@ import { calmLink, productionLink } from '../network/link-options.ts'
 import { findContradictions } from './contradictions.ts'
 import { defaulted, form, YamlMappingReader, partialForm, perNode } from './form.ts'
 import type { Fields } from './form.ts'
-import { count, listOf, mapped, oneOf, optional, partitionCount, PARTITIONS_MAX, period, text, yesNo } from './kinds.ts'
+import {
+  count,
+  listOf,
+  mapped,
+  milliseconds,
+  oneOf,
+  optional,
+  partitionCount,
+  PARTITIONS_MAX,
+  period,
+  text,
+  yesNo
+} from './kinds.ts'
 import type { Context, Kind } from './kinds.ts'
 import { collectErrors } from './scenario-error.ts'
 import type { ScenarioError, Report } from './scenario-error.ts'
 import type { Scenario } from './scenario.ts'
-import { nodeName } from './selector.ts'
+import { domainsOf, nodeName } from './selector.ts'
 import {
   alike,
   clientLoad,
@@ -75,6 +87,15 @@ const yes: Kind<true | undefined> = {
   write: (value) => yesNo.write(value === true)
 }
 
+const wholeMilliseconds = (min: number, max: number): Kind<number> =>
+  mapped(
+    milliseconds(min, max),
+    (ms) => ms * 1000,
+    (us) => us / 1000
+  )
+const roundTrip = wholeMilliseconds(0, 10_000)
+const probeInterval = wholeMilliseconds(10, 60_000)
+
 export function setupFieldsOf({ isProduction, partitions }: Omit<Sizes, 'nodes'>): Fields<Setup> {
   const link = isProduction ? productionLink : calmLink
   const keys = Math.min(KEYS_MAX, KEYS_PER_PARTITION * (isProduction ? partitions : 1))
@@ -96,6 +117,8 @@ export function setupFieldsOf({ isProduction, partitions }: Omit<Sizes, 'nodes'>
     clocks: defaulted('clocks', perNode(nodeName, clock), {}),
     slowness: defaulted('slowness', perNode(nodeName, count(1, SLOWNESS_MAX)), {}),
     zones: defaulted('zones', perNode(nodeName, form(zoneFields, 'zone')), {}),
+    rttUs: defaulted('rtt', optional(roundTrip), undefined),
+    probesEveryUs: defaulted('probes', optional(probeInterval), undefined),
     clients: defaulted('clients', optional(clientLoad(keys)), undefined),
     store: defaulted('store', optional(storeLoad), undefined),
     alike: defaulted('alike', optional(alike), undefined),
@@ -138,13 +161,13 @@ function readRoot(root: Located, file: string, report: Report): Scenario | undef
   const about = mapping.read(defaulted('about', text(0, ABOUT_SIZE_MAX), ''), context)
   const seed = mapping.read(defaulted('seed', optional(text(1, NAME_SIZE_MAX)), undefined), context)?.value
   const setup = mapping.readAll(setupFieldsOf({ isProduction, partitions: partitions?.value ?? 1 }), context)
-  const read = readSteps(steps, context)
-  const duration = mapping.read(defaulted('duration', period, durationFor(read)), context)
+  const read = readSteps(steps, { ...context, domains: setup && domainsOf(Object.values(setup.value.zones)) })
+  const duration = mapping.read(defaulted('duration', period, durationFor(read, context.nodes)), context)
   const expect = mapping.read(defaulted('expect', expectation, defaultExpectation), context)
   mapping.finish(context)
   if (nodes === undefined || partitions === undefined || name === undefined || about === undefined) return undefined
   if (setup === undefined || duration === undefined || expect === undefined) return undefined
-  const { alike: starts, auto, circuitRelay, longPauseUs, ...common } = setup.value
+  const { alike: starts, auto, circuitRelay, longPauseUs, rttUs, probesEveryUs, ...common } = setup.value
   const scenario: Scenario = {
     name: name.value,
     about: about.value,
@@ -156,6 +179,8 @@ function readRoot(root: Located, file: string, report: Report): Scenario | undef
     ...(auto === undefined ? {} : { auto }),
     ...(circuitRelay === undefined ? {} : { circuitRelay }),
     ...(longPauseUs === undefined ? {} : { longPauseUs }),
+    ...(rttUs === undefined ? {} : { rttUs }),
+    ...(probesEveryUs === undefined ? {} : { probesEveryUs }),
     durationUs: duration.value,
     steps: read.map(({ step }) => step),
     expect: expect.value,
@@ -175,6 +200,6 @@ function nameOf(file: string): string {
 }
 
 /** The default duration, which is long enough for every step and its effects. */
-function durationFor(steps: readonly LocatedStep[]): number {
-  return Math.max(DURATION_US_MIN, ...steps.map(({ step }) => endOf(step) + AFTER_LAST_STEP_US))
+function durationFor(steps: readonly LocatedStep[], nodes: number): number {
+  return Math.max(DURATION_US_MIN, ...steps.map(({ step }) => endOf(step, nodes) + AFTER_LAST_STEP_US))
 }

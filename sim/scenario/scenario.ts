@@ -67,6 +67,10 @@ export interface Scenario {
   readonly slowness: Readonly<Record<string, number>>
   /** The machine, `--zone` and `--prefer-zone` of each node. A node that is missing here has none. */
   readonly zones: Readonly<Record<string, NodeZones>>
+  /** The round-trip time between zones, on top of `network`. A machine or node without a zone counts as one. */
+  readonly rttUs?: number | undefined
+  /** If given, every partition is written and read through every node at this interval (`ProbeWorkload`). */
+  readonly probesEveryUs?: number | undefined
   /** The requests of simulated clients. If undefined, the only requests are those in the steps. */
   readonly clients: ClientLoad | undefined
   /**
@@ -199,6 +203,17 @@ export interface StoreLoad {
   readonly timeoutUsMax: number
 }
 
+/** Limits on what clients see in the whole run (`Figures`). */
+export interface Bounds {
+  readonly succeededMin: number
+  readonly rejectedMax: number
+  readonly unknownMax: number
+  readonly medianUsMax: number
+  readonly slowestUsMax: number
+  readonly outageUsMax: number
+  readonly readOutageUsMax: number
+}
+
 /**
  * The expected result. By default, no invariant is violated, histories are linearizable, every acknowledged write is
  * present, replicas are byte-equal, and writes succeed within ten election timeouts after all faults are repaired.
@@ -222,6 +237,7 @@ export interface Expectation {
   readonly acknowledgedMin: number
   /** Maximum number of changes of master after the warm-up, or undefined for no limit. */
   readonly masterChangesMax: number | undefined
+  readonly bounds?: Partial<Bounds>
 }
 
 export interface Step {

@@ -4,7 +4,7 @@ import { buildMembershipOptions } from '../../src/node/index.ts'
 import type { NodeTuning } from '../../src/ports/index.ts'
 import { calmLink } from '../network/link-options.ts'
 import type { LinkOptions } from '../network/link-options.ts'
-import { defaulted, form, perNode, required } from './form.ts'
+import { defaulted, form, perNode, required, writeFields, writeFlow, YamlMappingReader } from './form.ts'
 import type { Fields } from './form.ts'
 import {
   bandwidth,
@@ -28,6 +28,7 @@ import {
 import type { Kind } from './kinds.ts'
 import { WORKLOADS } from './scenario.ts'
 import type {
+  Bounds,
   ExpectBootstrapSetup,
   ClientLoad,
   Clock,
@@ -216,14 +217,36 @@ export const defaultExpectation: Expectation = {
   masterChangesMax: undefined
 }
 
-export const expectation: Kind<Expectation> = form<Expectation>({
+export const boundFields: Fields<Bounds> = {
+  succeededMin: required('succeeded-min', count(0, COUNT_MAX)),
+  rejectedMax: required('rejected-max', count(0, COUNT_MAX)),
+  unknownMax: required('unknown-max', count(0, COUNT_MAX)),
+  medianUsMax: required('median-max', period),
+  slowestUsMax: required('slowest-max', period),
+  outageUsMax: required('outage-max', period),
+  readOutageUsMax: required('read-outage-max', period)
+}
+
+const expectationFields: Fields<Omit<Expectation, 'bounds'>> = {
   violated: defaulted('violated', listOf(text(1, TEXT_SIZE_MAX), 0, NAMES_MAX), defaultExpectation.violated),
   ended: defaulted('ended', perNode(nodeName, text(0, TEXT_SIZE_MAX)), defaultExpectation.ended),
   lost: defaulted('lost', listOf(nodeName, 0, NODES_MAX), defaultExpectation.lost),
   heals: defaulted('heals', yesNo, defaultExpectation.heals),
   acknowledgedMin: defaulted('acknowledged-min', count(0, Number.MAX_SAFE_INTEGER), defaultExpectation.acknowledgedMin),
   masterChangesMax: defaulted('master-changes-max', optional(count(0, COUNT_MAX)), defaultExpectation.masterChangesMax)
-})
+}
+
+export const expectation: Kind<Expectation> = {
+  read(located, name, context) {
+    const mapping = new YamlMappingReader(name, located, context.report)
+    const others = mapping.readAll(expectationFields, context)?.value
+    const bounds = mapping.readSome(boundFields, context)?.value
+    mapping.finish(context)
+    return others && bounds && { value: Object.keys(bounds).length === 0 ? others : { ...others, bounds } }
+  },
+  write: ({ bounds = {}, ...others }) =>
+    writeFlow([...writeFields(expectationFields, others), ...writeFields(boundFields, bounds)]) || '{}'
+}
 
 /**
  * The default of `Scenario.turnUs`, in µs. This is the delay from when a node gets work to do until its main loop runs.

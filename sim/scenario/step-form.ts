@@ -1,4 +1,4 @@
-import { didYouMean, SYSTEM_PARTITION } from '../../src/base/index.ts'
+import { SYSTEM_PARTITION } from '../../src/base/index.ts'
 import type { MapCommand } from '../../protocols/cluster/index.ts'
 import { ACTION_NAMES, readAction, writeAction } from './action-forms.ts'
 import { partition } from './check-forms.ts'
@@ -6,11 +6,12 @@ import { defaulted, YamlMappingReader, required, writeFields } from './form.ts'
 import type { Fields } from './form.ts'
 import { count, duration, oneOf, optional, PARTITIONS_MAX, writeDuration } from './kinds.ts'
 import type { Context, Kind, Read } from './kinds.ts'
+import { suggestAction } from './near-misses.ts'
 import { quote } from './scenario-error.ts'
 import type { Place } from './scenario-error.ts'
 import { PHASE_EVENTS } from './scenario.ts'
 import type { Step, TriggerEvent, When } from './scenario.ts'
-import { nodeName } from './selector.ts'
+import { domainsOf, nodeName } from './selector.ts'
 import { describe } from './yaml-tree.ts'
 import type { Located } from './yaml-tree.ts'
 
@@ -19,6 +20,8 @@ type On = When & { readonly kind: 'on' }
 const STEPS_MAX = 10_000
 const ID_MAX = 1_000_000
 const NTH_MAX = 1_000_000
+/** An ample time for a node to stop gracefully, and to become ready after its start. */
+const RESTART_US = 1_000_000
 
 /** The commands in a partition's own log that split it, or merge it with its neighbour. */
 const SLICE_COMMANDS = ['split', 'seal', 'unseal', 'absorb'] as const
@@ -126,13 +129,20 @@ export function readSteps(located: Located, context: Context): LocatedStep[] {
   }
   const steps: LocatedStep[] = []
   const ids = new Set<number>()
+  let followsNode = false
+  let { domains } = context
   let previous: When | undefined = { kind: 'at', atUs: 0 }
   for (const [index, item] of located.items.entries()) {
     const mapping = new YamlMappingReader('step', item, context.report)
     const id = mapping.read(defaulted('id', count(0, ID_MAX), index + 1), context)
     const when: Read<When> = item.kind === 'mapping' ? readWhen(mapping, previous, context) : undefined
-    const action =
-      item.kind === 'mapping' ? readOnlyAction(mapping, { ...context, hasIt: when?.value.kind === 'on' }) : undefined
+    const action: Read<Step['action']> =
+      item.kind === 'mapping'
+        ? readOnlyAction(mapping, { ...context, domains, hasIt: followsNode || when?.value.kind === 'on' })
+        : undefined
+    // An invalid step counts too, so that its mistake is reported only once.
+    followsNode ||= action === undefined || 'node' in action.value
+    if (action?.value.do === 'rezone') domains &&= [...domains, ...domainsOf([action.value])]
     previous = when?.value
     if (id !== undefined && ids.has(id.value))
       context.report(
@@ -162,7 +172,7 @@ function readWhen(mapping: YamlMappingReader, previous: When | undefined, contex
   }
   for (const each of ON_KEYS) {
     const entry = mapping.entry(each)
-    if (entry !== undefined)
+    if (entry !== undefined && !isMeantAsCut(mapping, each))
       context.report(entry.keyAt, `${quote(each)} belongs to a step that waits for an event ("on")`)
   }
   const time = mapping.read(key === 'at' ? at : after, context)
@@ -178,9 +188,13 @@ function readWhen(mapping: YamlMappingReader, previous: When | undefined, contex
   }
 }
 
+/** In a step without an action, `partition` is meant as one. */
+const isMeantAsCut = (mapping: YamlMappingReader, key: string): boolean =>
+  key === 'partition' && mapping.keys().every((each) => ['id', at.key, after.key, key].includes(each))
+
 function readOnlyAction(mapping: YamlMappingReader, context: Context): ReturnType<typeof readAction> {
   const known = ['id', ...WHEN_KEYS, ...ON_KEYS]
-  const others = mapping.keys().filter((key) => !known.includes(key))
+  const others = mapping.keys().filter((key) => !known.includes(key) || isMeantAsCut(mapping, key))
   const entries = others.flatMap((key) => mapping.entry(key) ?? [])
   const [first] = entries
   if (first === undefined) {
@@ -189,7 +203,7 @@ function readOnlyAction(mapping: YamlMappingReader, context: Context): ReturnTyp
   }
   for (const { key, keyAt } of entries) {
     if (!ACTION_NAMES.includes(key))
-      context.report(keyAt, `there is no action ${quote(key)}${didYouMean(key, [...ACTION_NAMES, ...known])}`)
+      context.report(keyAt, `there is no action ${quote(key)}${suggestAction(key, [...ACTION_NAMES, ...known])}`)
     else if (key !== first.key)
       context.report(
         keyAt,
@@ -203,9 +217,10 @@ function readOnlyAction(mapping: YamlMappingReader, context: Context): ReturnTyp
  * When a step and its effects end, in µs after the warm-up. For a step that waits for an event, this is the earliest
  * possible end.
  */
-export function endOf({ when, action }: Step): number {
+export function endOf({ when, action }: Step, nodes: number): number {
   const begunUs = when.kind === 'at' ? when.atUs : when.fromUs + when.delayUs
   if (action.do === 'check') return begunUs + ('withinUs' in action.check ? action.check.withinUs : 0)
+  if (action.do === 'restart') return begunUs + nodes * (action.downUs + RESTART_US)
   const lastsUs =
     'forUs' in action
       ? action.forUs

@@ -60,6 +60,8 @@ export interface WorldOptions {
   readonly segments?: SegmentSetup | undefined
   readonly turnUs?: number
   readonly tuning?: Partial<NodeTuning>
+  /** See `Scenario.rttUs`. */
+  readonly rttUs?: number | undefined
   /** Whether `powerOff` has an effect. Otherwise the peers of a machine that fails see its connections close. */
   readonly hasSilentPowerLoss?: boolean
   readonly log?: (node: string) => Logger
@@ -116,6 +118,9 @@ export class World {
     this.#options = options
     this.network = new VirtualNetwork(this.events, `${options.seed}/network`, options.network ?? calmLink)
     this.network.names.records.set(NODES_NAME, () => [...this.nodes.values()].map(({ address }) => address))
+    const { rttUs } = options
+    if (rttUs !== undefined)
+      this.network.distanceUs = (from, to) => (this.#zoneAt(from) === this.#zoneAt(to) ? 0 : rttUs >> 1)
     this.#environment = {
       seed: options.seed,
       signaturesKey: options.seed,
@@ -154,6 +159,11 @@ export class World {
 
   #nameAt(address: string): string {
     return this.#names.get(address) ?? address
+  }
+
+  #zoneAt(address: string): string {
+    const { zone, machine } = this.nodes.get(this.#nameAt(address))?.zones ?? {}
+    return zone ?? machine ?? address
   }
 
   /** The name of the node that has this peer id, or had it before it lost its data directory. */

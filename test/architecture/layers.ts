@@ -264,7 +264,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   app: { modules: MODULES, packages: ['node:'], pure: false },
   // the simulator runs the real main loop of a node in a virtual world, without real adapters or a command line
   sim: {
-    modules: ['base', 'protocols', 'ports', ...CORES, 'node', 'lua', 'disk/log', 'health'],
+    modules: ['base', 'protocols', 'ports', ...CORES, 'node', 'lua', 'disk/log', 'health', 'config'],
     files: [
       'src/config/document.ts',
       // The part of the Redis endpoint that orders commands, and has no socket.

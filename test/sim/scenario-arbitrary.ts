@@ -126,6 +126,7 @@ function actionOf(sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
   ): fc.Arbitrary<Action> => fc.record({ do: fc.constantFrom(...names), node }) as fc.Arbitrary<Action>
   return fc.oneof<[fc.Arbitrary<Action>, ...Array<fc.Arbitrary<Action>>]>(
     fc.record({ do: fc.constant('crash'), node, loses, restartUs, effects: fc.nat({ max: 9 }) }),
+    fc.record({ do: fc.constant('restart'), nodes: fc.oneof(node, fc.constant('all')), downUs: us(9_000_000) }),
     fc.record({ do: fc.constant('crash-all'), loses, restartUs }),
     ofNode('start', 'stop', 'wipe', 'bridge', 'star', 'readdress', 'upgrade'),
     fc.record({ do: fc.constant('lose'), node, replacedUs: maybe(us(9_000_000)), declaredUs: maybe(us(9_000_000)) }),

@@ -38,19 +38,15 @@ export function directedScenarios(share: number): void {
 
 /**
  * Defines a suite with one test for each scenario file. The simulator must run the scenario without a violation, and
- * inject each of its faults. It skips a step whose event does not occur, or whose node is in the wrong state.
+ * each of its steps must have an effect.
  * @param names files in `sim/scenarios`
  */
 export function runsAsExpected(title: string, seed: string, names: readonly string[]): void {
   suite(title, ({ test }) => {
     for (const name of names) {
       test(`${name} has the expected result`, async () => {
-        const { violations, skippedSteps } = await runScenario(load('scenarios', name), { seed })
-        expect.equal(
-          { violations, skippedSteps },
-          { violations: [], skippedSteps: [] },
-          `npm run sim -- --scenario sim/scenarios/${name} --seed ${seed}`
-        )
+        const { violations } = await runScenario(load('scenarios', name), { seed, isStrict: true })
+        expect.equal(violations, [], `npm run sim -- --scenario sim/scenarios/${name} --seed ${seed}`)
       })
     }
   })

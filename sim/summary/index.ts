@@ -1,0 +1,10 @@
+/** What clients saw in a run: outcomes, latencies and outages for each phase. */
+export { findExceededBounds } from './bounds.ts'
+export { combineSeeds, median } from './combine.ts'
+export type { CombinedPhase, CombinedSummary } from './combine.ts'
+export { findOutages } from './outages.ts'
+export type { Outage } from './outages.ts'
+export { summarize } from './summarize.ts'
+export type { Figures, Phase, Summary } from './summarize.ts'
+export { describePhase, FIGURE_COLUMNS, formatMs, formatSummary, formatTime, labelOf, wrap } from './text.ts'
+export type { ClientRequest, Timeline } from './timeline.ts'
