@@ -63,12 +63,11 @@ export async function runFailureTable(args: SimArguments): Promise<boolean> {
   const lines = [
     ...describeLayout(layout, failures, seeds.length),
     '',
-    ...formatRows(rows, seeds.length),
-    ...violations.map(({ id, seed, text }) => `${id}, seed ${seed}, violated ${text}`),
-    '',
+    ...formatRows(layout, rows, seeds.length),
     args.save === undefined
       ? '--save DIR writes each row as a scenario.'
-      : `Run a row again with: ${commandName()} ${join(args.save, `${failures[0]!.id}.yaml`)}`
+      : `Run a row again with: ${commandName()} ${join(args.save, `${failures[0]!.id}.yaml`)}`,
+    ...violations.map(({ id, seed, text }) => `${id}, seed ${seed}, violated ${text}`)
   ]
   print(`${args.json ? JSON.stringify({ source: layout.source, seeds, rows, violations }) : lines.join('\n')}\n`)
   return violations.length === 0

@@ -60,7 +60,8 @@ export async function shrinkFailure(
 export async function writeReport(job: Job): Promise<string> {
   const scenario = buildScenario(job)
   const sink = new RunRecorder({ describe: describeFrame })
-  const { traceHash, linearizations, warmUpEndUs, healedUs, virtualUs } = await runOnce(job, scenario, { sink })
+  const result = await runOnce(job, scenario, { sink })
+  const { traceHash, linearizations, warmUpEndUs, healedUs, virtualUs } = result
   return renderReport(
     sink.finish({
       seed: job.seed,
@@ -69,6 +70,8 @@ export async function writeReport(job: Job): Promise<string> {
       traceHash,
       linearizations,
       warmUpEndUs,
+      originUs: job.file === undefined ? 0 : warmUpEndUs,
+      timeline: result.timeline(),
       healedUs,
       endUs: virtualUs
     }),

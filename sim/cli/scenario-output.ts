@@ -14,7 +14,7 @@ export function formatScenarioResults(scenario: Scenario, results: readonly JobR
     ...(succeeded + rejected + unknown > 0 ? [] : ['No set, delete or get was sent; "clients: 50/s" would send some.'])
   ]
   return [
-    ...wrap(`${scenario.name}, ${seeds}: what the clients' requests met`),
+    ...wrap(`${scenario.name}, ${seeds}: what clients saw`),
     ...formatSummary(summary, results.length),
     ...notes,
     '\n'

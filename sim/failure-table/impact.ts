@@ -27,9 +27,11 @@ export interface Impact {
   readonly hasLostWrites: boolean
 }
 
-/** An outage counts if it is longer than this many times the longest before the failure, plus the margin. */
-const USUAL_FACTOR = 2
-const MARGIN_US = 3000
+/**
+ * An outage counts if it exceeds the longest before the failure by this much. Any failure delays a few requests to other
+ * partitions by some 20 ms, until their node tries another replica.
+ */
+export const MARGIN_MS = 50
 /** Violations which mean that an acknowledged write is gone, even if a later one has replaced it. */
 const LOSSES: ReadonlySet<string> = new Set(['linearizability', 'leader-completeness'])
 
@@ -55,8 +57,7 @@ const lengthOf = ({ fromUs, toUs }: Outage): number => toUs - fromUs
 function unusual(outages: readonly Outage[], { fromUs, repairUs }: FaultPeriod): Outage[] {
   const usualUs = Math.max(0, ...outages.filter(({ toUs }) => toUs <= fromUs).map(lengthOf))
   return outages.filter(
-    (outage) =>
-      outage.toUs > fromUs && outage.fromUs < repairUs && lengthOf(outage) > USUAL_FACTOR * usualUs + MARGIN_US
+    (outage) => outage.toUs > fromUs && outage.fromUs < repairUs && lengthOf(outage) > usualUs + 1000 * MARGIN_MS
   )
 }
 

@@ -112,6 +112,6 @@ function machinesOf(
 export function withZones(layout: Layout, zones: readonly string[]): Layout {
   const { nodes } = layout
   if (zones.length !== nodes.length)
-    throw new LayoutError(`--zones: give one zone for each of ${nodes.map(({ name }) => name).join(', ')}`)
+    throw new LayoutError(`--in-zones: give one zone for each of ${nodes.map(({ name }) => name).join(', ')}`)
   return { ...layout, nodes: nodes.map((node, index) => ({ ...node, zone: zones[index] })) }
 }

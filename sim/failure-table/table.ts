@@ -2,6 +2,7 @@ import { countText } from '../../src/base/index.ts'
 import { writeDuration } from '../scenario/index.ts'
 import { formatMs, wrap } from '../summary/index.ts'
 import type { Failure } from './failures.ts'
+import { MARGIN_MS } from './impact.ts'
 import type { Downtime, Impact } from './impact.ts'
 import type { Layout } from './layout.ts'
 import { simulatedName } from './scenario-text.ts'
@@ -63,7 +64,7 @@ const downtimeText = ({ ms, needsRepair }: Downtime): string =>
   needsRepair ? 'until repair' : ms === 0 ? 'none' : formatMs(ms)
 
 /** The table, with a heading above the rows of each subject. */
-export function formatRows(rows: readonly Row[], seedCount: number): string[] {
+export function formatRows({ nodes }: Layout, rows: readonly Row[], seedCount: number): string[] {
   const titleWidth = Math.max(...rows.map(({ title }) => title.length + 2))
   const lines = (title: string, outages: readonly string[], keys: string, lost: string, cutOff: string): string[] => {
     const shown = seedCount > 1 ? outages : outages.toSpliced(1, 1)
@@ -80,8 +81,10 @@ export function formatRows(rows: readonly Row[], seedCount: number): string[] {
         [writes.median, writes.worst, reads.median].map(downtimeText),
         `${Math.ceil(100 * keysAffected)}%`,
         hasLostWrites ? 'WRITES' : 'nothing',
-        cutOff.join(' ')
+        cutOff.length === nodes.length ? 'at all nodes' : cutOff.join(' ')
       )
-    ])
+    ]),
+    '',
+    `A delay of less than ${MARGIN_MS} ms counts as none.`
   ]
 }

@@ -25,7 +25,7 @@ export const BODY = `<div class="bar" role="toolbar" aria-label="View and filter
 <span><i class="l-up"></i>process runs</span><span><i class="l-paused"></i>paused</span><span>✕ ends</span>
 <span><i class="l-slave"></i>slave</span><span><i class="l-term"></i>master, by term</span><span><i class="l-candidate"></i>candidate</span><span><i class="l-vote"></i>voted</span><span><i class="l-install"></i>snapshot</span>
 <span><i class="l-entry"></i>appended, acknowledged, committed</span><span><i class="l-fault"></i>fault</span>
-<span><i class="l-set"></i>set</span><span><i class="l-get"></i>get</span><span><i class="l-delete"></i>delete</span><span><i class="l-open"></i>no response</span><span>3· position in the linearization</span><span><i class="l-bad"></i>not linearizable, violation</span><span><i class="l-selected"></i>chosen</span>
+<span><i class="l-set"></i>set</span><span><i class="l-get"></i>get</span><span><i class="l-delete"></i>delete</span><span><i class="l-local"></i>local get, may be stale</span><span><i class="l-open"></i>failed, or no response</span><span>3· position in the linearization</span><span><i class="l-bad"></i>not linearizable, violation</span><span><i class="l-selected"></i>chosen</span>
 <span><kbd>wheel</kbd> zoom</span><span><kbd>⇧ wheel</kbd> <kbd>drag</kbd> <kbd>← →</kbd> move</span><span><kbd>n</kbd> <kbd>p</kbd> violations</span><span><kbd>j</kbd> <kbd>k</kbd> events</span><span><kbd>/</kbd> filter</span>
 </footer>
 <div id="tip" role="tooltip" hidden></div>`

@@ -86,10 +86,20 @@ const place = ({
 }): string => `${kind} ${partitionText(partition)} t${term}`
 
 /** A request and its response, e.g. `#17 set key-3 = "v12" → ok after 3.200 ms`. */
-export function operationText({ number, kind, key, value, calledUs, returnedUs, response }: RecordedOperation): string {
-  const request = `#${number} ${kind} ${key}${kind === 'set' ? ` = ${valueText(value)}` : ''}`
+export function operationText(operation: RecordedOperation): string {
+  const { number, kind, key, value, calledUs, returnedUs, endedUs = returnedUs, response, isLocal } = operation
+  const request = `#${number} ${isLocal === true ? 'local ' : ''}${kind} ${key}${kind === 'set' ? ` = ${valueText(value)}` : ''}`
   const got = kind === 'get' && response === 'ok' ? valueText(value) : response
-  return `${request} → ${got}${returnedUs === undefined ? '' : ` after ${msText(returnedUs - calledUs)} ms`}`
+  return `${request} → ${got}${endedUs === undefined ? '' : ` after ${msText(endedUs - calledUs)} ms`}`
+}
+
+/** What each response other than a success means, in the words by which a reader would search for it. */
+export const FAILURE_TEXTS: Readonly<Record<string, string>> = {
+  unavailable: 'failed: rejected with an error or a timeout; nothing was changed',
+  refused: 'failed: rejected, since the node was stopping',
+  unknown: 'failed with an error or a timeout; it may have taken effect',
+  lost: 'failed: no response, since the process ended; it may have taken effect',
+  open: 'failed: no response until the end of the run'
 }
 
 export const valueText = (value: string | undefined): string =>

@@ -1,3 +1,4 @@
+import { commandName } from '../cli/command-name.ts'
 import { INVARIANTS, RUN_GUARANTEES, STORE_GUARANTEES } from '../invariants/names.ts'
 import type { Recording } from '../run/recording.ts'
 import { writeScenario } from '../scenario/index.ts'
@@ -5,6 +6,7 @@ import { escapeHtml, escapeShell } from './escape.ts'
 import { msText } from './format.ts'
 import { optionRows } from './options-table.ts'
 import type { KeyVerdict, PageData, PageViolation } from './page-data.ts'
+import { summaryHtml } from './summary.ts'
 
 /**
  * The header lists at most this many violations, and this many keys that did not pass the linearizability check. The
@@ -12,19 +14,19 @@ import type { KeyVerdict, PageData, PageViolation } from './page-data.ts'
  */
 const LISTED_MAX = 200
 /**
- * The command that repeats the run. A scenario that was not generated from the seed is assumed to be in
- * `sim/scenarios/<name>.yaml`.
+ * The command that repeats the run. A scenario that was not generated from the seed is assumed to be a shipped one.
  */
 export function formatReplayCommand({ scenario, seed }: Pick<Recording, 'scenario' | 'seed'>): string {
   if (scenario.name === `seed ${seed}`)
-    return `npm run sim -- --only --seed ${escapeShell(seed)} --time ${scenario.durationUs / 1000}ms`
-  return `npm run sim -- --scenario ${escapeShell(`sim/scenarios/${scenario.name}.yaml`)} --seed ${escapeShell(seed)}`
+    return `${commandName()} --only --seed ${escapeShell(seed)} --time ${scenario.durationUs / 1000}ms`
+  return `${commandName()} ${escapeShell(scenario.name)} --seed ${escapeShell(seed)}`
 }
 
 /** The header: the run's options, and the violated invariants. */
 export function headerHtml(recording: Recording, data: PageData, replayCommand: string): string {
   const { scenario, seed, commit, traceHash, omitted } = recording
-  const { violations, messages, operations, endUs } = data
+  const { messages, operations, endUs, originUs } = data
+  const violations = data.violations.map((violation) => ({ ...violation, atUs: violation.atUs - originUs }))
   const count = violations.length
   const broken = data.keys.filter(({ verdict }) => verdict === 'illegal' || verdict === 'unknown')
   const pill =
@@ -43,6 +45,7 @@ export function headerHtml(recording: Recording, data: PageData, replayCommand: 
   return `<header>
 <div class="title"><h1>${escapeHtml(scenario.name)}</h1>${pill}<span class="facts">${figures.map(([name, value]) => `<span>${name} <b>${escapeHtml(value)}</b></span>`).join('')}</span><button id="theme" type="button">light / dark</button></div>
 <p class="about">${escapeHtml(scenario.about)}</p>
+${recording.timeline === undefined ? '' : summaryHtml(recording.timeline)}
 <div class="again"><code id="again">${escapeHtml(replayCommand)}</code><button id="copy" type="button">copy</button></div>
 ${violationEnds(violations)}
 ${broken.length === 0 ? '' : `<ul class="broken">${broken.slice(0, LISTED_MAX).map(keyHtml).join('')}</ul>`}

@@ -23,10 +23,15 @@ export function optionRows(scenario: Scenario): Array<readonly [string, string]>
   const rows: Array<readonly [string, string]> = [
     ['nodes', String(nodes)],
     ['partitions', String(partitions)],
-    [
-      'replica groups',
-      groups === undefined ? 'one group with all nodes' : groups.map((group) => group.join(' ')).join(' | ')
-    ],
+    scenario.replicas > 0
+      ? ['replicas', `${scenario.replicas}, placed by the coordinator`]
+      : ['replica groups', groups?.map((group) => group.join(' ')).join(' | ') ?? 'one group with all nodes'],
+    ['defaults', scenario.isProduction ? 'production' : 'bare'],
+    ['relays', scenario.circuitRelay ? 'yes' : 'no'],
+    ...Object.entries(scenario.zones).flatMap(([name, { zone }]) =>
+      zone === undefined ? [] : [[`zone of ${name}`, zone] as const]
+    ),
+    ...(scenario.rttUs === undefined ? [] : [['round trip between zones', msOf(scenario.rttUs)] as const]),
     ['duration', msOf(durationUs)],
     ['steps', String(steps.length)],
     ['flush', `${msText(disk.flushUsMin)}–${msOf(disk.flushUsMax)}`],

@@ -38,6 +38,7 @@ export function pageData(recording: Recording): PageData {
   const keys = buildKeyVerdicts(recording)
   const data: Omit<PageData, 'nodes' | 'texts' | 'replicas'> = {
     warmUpEndUs: recording.warmUpEndUs,
+    originUs: recording.originUs ?? 0,
     healedUs: recording.healedUs ?? -1,
     endUs,
     violations: recording.violations

@@ -12,6 +12,8 @@ export interface PageData {
    */
   readonly replicas: readonly (readonly number[])[]
   readonly warmUpEndUs: number
+  /** The time that the page shows as 0. */
+  readonly originUs: number
   /** When all faults were repaired, or -1 if they never were. */
   readonly healedUs: number
   readonly endUs: number

@@ -28,7 +28,16 @@ export interface RecorderOptions {
 /** The parts of a recording that are known only at the end of the run. */
 export type Outcome = Pick<
   Recording,
-  'seed' | 'commit' | 'scenario' | 'traceHash' | 'linearizations' | 'warmUpEndUs' | 'healedUs' | 'endUs'
+  | 'seed'
+  | 'commit'
+  | 'scenario'
+  | 'traceHash'
+  | 'linearizations'
+  | 'warmUpEndUs'
+  | 'healedUs'
+  | 'endUs'
+  | 'originUs'
+  | 'timeline'
 >
 
 const MESSAGES_MAX = 200_000

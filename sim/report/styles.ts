@@ -22,7 +22,7 @@ export const STYLE = `
 :root[data-theme=dark] { color-scheme: dark; ${DARK} }
 * { box-sizing: border-box; }
 [hidden] { display: none !important; }
-html, body { margin: 0; height: 100%; }
+html, body { margin: 0; }
 body { display: flex; flex-direction: column; background: var(--background); color: var(--text); font: 13px/1.45 ui-sans-serif, system-ui, sans-serif; }
 code, .at, .node, pre, #details, #range { font-family: ui-monospace, 'SF Mono', Menlo, Consolas, monospace; font-size: 12px; }
 a { color: var(--accent); text-decoration: none; }
@@ -31,7 +31,7 @@ a:hover { text-decoration: underline; }
 button, select, input[type=search] { font: inherit; color: inherit; background: var(--panel); border: 1px solid var(--line); border-radius: 4px; padding: 2px 8px; height: 26px; }
 button { cursor: pointer; }
 button:hover { border-color: var(--muted); }
-header { padding: 12px 16px 8px; max-height: 46vh; overflow-y: auto; flex: none; }
+header { padding: 12px 16px 8px; flex: none; }
 .title { display: flex; flex-wrap: wrap; align-items: center; gap: 4px 12px; }
 h1 { font-size: 18px; line-height: 1.3; margin: 0; font-weight: 650; overflow-wrap: anywhere; }
 .pill { border-radius: 10px; padding: 1px 9px; font-weight: 600; background: var(--good-soft); color: var(--good); }
@@ -39,6 +39,17 @@ h1 { font-size: 18px; line-height: 1.3; margin: 0; font-weight: 650; overflow-wr
 .title .facts { color: var(--muted); display: flex; flex-wrap: wrap; gap: 2px 14px; flex: 1; }
 .title .facts b { font-weight: 500; color: var(--text); }
 .about { margin: 4px 0 6px; color: var(--muted); white-space: pre-line; max-width: 110ch; }
+.summary { display: flex; flex-wrap: wrap; gap: 8px 24px; align-items: flex-start; margin: 8px 0; }
+.summary .phases { flex: 1 1 520px; max-width: 860px; max-height: 240px; overflow: auto; }
+.summary table { width: 100%; border-collapse: collapse; font-variant-numeric: tabular-nums; }
+.summary th, .summary td { padding: 2px 6px; border-bottom: 1px solid var(--line); text-align: right; vertical-align: top; font-weight: 400; white-space: nowrap; }
+.summary tr > :nth-child(2) { text-align: left; white-space: normal; overflow-wrap: anywhere; min-width: 120px; }
+.summary thead, .summary small { color: var(--muted); }
+.summary small { display: block; font-size: 12px; }
+.summary td.failed { color: var(--bad); font-weight: 650; }
+.summary svg { flex: 1 1 420px; max-width: 760px; font-size: 11px; fill: var(--muted); }
+.summary .succeeded { fill: var(--good); } .summary .rejected { fill: var(--bad); } .summary .unknown { fill: var(--fault); } .summary .latency { fill: var(--accent); }
+.summary .grid { stroke: var(--line); } .summary .step { stroke: var(--text); stroke-dasharray: 3 2; }
 .again { display: flex; gap: 8px; align-items: center; margin: 4px 0; }
 .again code { background: var(--panel); border: 1px solid var(--line); border-radius: 4px; padding: 3px 8px; overflow-wrap: anywhere; }
 .broken { margin: 6px 0; padding: 0; list-style: none; border-left: 3px solid var(--bad); }
@@ -64,7 +75,7 @@ pre { margin: 4px 0; padding: 8px 10px; background: var(--panel); border: 1px so
 .switch { display: inline-flex; gap: 4px; align-items: center; padding: 0 3px; cursor: pointer; }
 .switch input { margin: 0; accent-color: var(--accent); }
 #channels .replication { color: var(--replication); } #channels .kv { color: var(--kv); } #channels .membership { color: var(--membership); } #channels .cluster { color: var(--cluster); }
-main { flex: 1; min-height: 360px; display: grid; grid-template-columns: minmax(0, 1fr) minmax(300px, 27vw); }
+main { height: calc(100vh - 96px); min-height: 360px; display: grid; grid-template-columns: minmax(0, 1fr) minmax(300px, max(27vw, min(38vw, 490px))); }
 .time { display: flex; flex-direction: column; min-width: 0; min-height: 0; background: var(--panel); }
 .strip { flex: none; position: relative; overflow: hidden; border-bottom: 1px solid var(--line); }
 #overview { height: 38px; cursor: ew-resize; background: var(--background); }
@@ -88,7 +99,10 @@ aside { display: flex; flex-direction: column; min-height: 0; min-width: 0; bord
 .event.violation .what { color: var(--bad); font-weight: 600; }
 .event.fault .what { color: var(--fault); }
 .event.operation .what { color: var(--set); }
+.event.failed { background: var(--bad-soft); }
+.event.failed .what { color: var(--bad); }
 .event.message .what { color: var(--muted); }
+.event.failed[aria-selected=true] { background: var(--bad); }
 .event[aria-selected=true] span { color: inherit !important; }
 #details { flex: none; min-height: 84px; max-height: 34%; overflow: auto; margin: 0; padding: 8px 12px; white-space: pre-wrap; overflow-wrap: anywhere; }
 footer { display: flex; flex-wrap: wrap; gap: 3px 16px; padding: 5px 16px; border-top: 1px solid var(--line); color: var(--muted); font-size: 12px; flex: none; }
@@ -99,11 +113,9 @@ footer kbd { font: 11px ui-monospace, monospace; border: 1px solid var(--line); 
 .l-up { background: var(--up); } .l-paused { background: var(--paused); } .l-fault { background: var(--fault); opacity: .5; } .l-candidate { background: var(--candidate); } .l-install { background: var(--install); }
 .l-slave { background: linear-gradient(transparent 35%, var(--slave) 35% 65%, transparent 65%); } .l-term { background: linear-gradient(90deg, var(--term1) 33%, var(--term2) 33% 66%, var(--term3) 66%); }
 .l-vote { background: var(--vote); clip-path: polygon(50% 0, 82% 50%, 50% 100%, 18% 50%); } .l-entry { background: linear-gradient(90deg, var(--muted) 3px, transparent 3px 5px, var(--accent) 5px 8px, transparent 8px 10px, var(--commit) 10px 13px, transparent 13px); }
-.l-set { background: var(--set); } .l-get { background: var(--get); } .l-delete { background: var(--delete); } .l-open { border: 1px dashed var(--set); border-right: 0; } .l-bad { background: var(--bad); } .l-selected { background: var(--accent); width: 3px; }
+.l-set { background: var(--set); } .l-get { background: var(--get); } .l-delete { background: var(--delete); } .l-local { background: var(--muted); } .l-open { border: 1px dashed var(--bad); border-right: 0; } .l-bad { background: var(--bad); } .l-selected { background: var(--accent); width: 3px; }
 @media (max-width: 900px) {
-  html, body { height: auto; }
-  header { max-height: none; }
-  main { display: flex; flex-direction: column; }
+  main { height: auto; display: flex; flex-direction: column; }
   .pane { flex: none !important; height: 320px; }
   #keys { height: 240px; }
   aside { border-left: 0; border-top: 1px solid var(--line); }

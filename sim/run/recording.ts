@@ -1,5 +1,6 @@
 import type { Fact, Violation } from '../observe/facts.ts'
 import type { Scenario } from '../scenario/scenario.ts'
+import type { Timeline } from '../summary/index.ts'
 
 /** One client operation, from the history. */
 export interface RecordedOperation {
@@ -67,6 +68,10 @@ export interface Recording {
     { readonly verdict: 'ok' | 'illegal' | 'unknown'; readonly order: readonly number[] }
   >
   readonly warmUpEndUs: number
+  /** The time that the report gives as 0: for a scenario file, the end of the warm-up. */
+  readonly originUs?: number
+  /** What clients saw, for the summary. */
+  readonly timeline?: Timeline
   /** The time at which the faults ended, or undefined if they never ended. */
   readonly healedUs: number | undefined
   readonly endUs: number

@@ -1,4 +1,3 @@
-import { msText } from '../format.ts'
 import type { PageData } from '../page-data.ts'
 import { element, oncePerFrame } from './dom.ts'
 import { drawAxis, drawGrid, drawMarks } from './draw-axis.ts'
@@ -51,7 +50,7 @@ export class ReportApp {
 
   constructor(data: PageData) {
     this.model = new ReportModel(data)
-    this.view = new TimeViewport(data.endUs)
+    this.view = new TimeViewport(data.endUs, data.originUs)
     this.filter = new EventFilter(this.model)
     this.list = new EventList(this.model, this.view)
     this.#keyRows = layOutKeys(data)
@@ -147,7 +146,7 @@ export class ReportApp {
     drawAxis(this.#axis, model, view, colours)
     this.#drawNodes()
     if (!this.#keys.box.hidden) this.#drawKeys()
-    element('range').textContent = `${msText(Math.round(view.startUs))} – ${msText(Math.round(view.stopUs))} ms`
+    element('range').textContent = `${model.timeText(view.startUs)} – ${model.timeText(view.stopUs)} ms`
   }
 
   #drawNodes(): void {

@@ -26,12 +26,16 @@ function tickText(us: number, stepUs: number): string {
   return fraction === undefined ? grouped : `${grouped}.${fraction}`
 }
 
+/** The first tick in view. Ticks are counted from the time that the page shows as 0. */
+const firstTickUs = ({ startUs, originUs }: TimeViewport, stepUs: number): number =>
+  originUs + Math.ceil((startUs - originUs) / stepUs) * stepUs
+
 /** Thin vertical lines at the ticks. */
 export function drawGrid(surface: CanvasSurface, view: TimeViewport, colours: Colours): void {
   const { context } = surface
   const stepUs = tickUs(view)
   context.fillStyle = colours.line
-  for (let us = Math.ceil(view.startUs / stepUs) * stepUs; us <= view.stopUs; us += stepUs)
+  for (let us = firstTickUs(view, stepUs); us <= view.stopUs; us += stepUs)
     context.fillRect(Math.round(view.x(us)), 0, 1, surface.height)
 }
 
@@ -45,12 +49,12 @@ export function drawAxis(surface: CanvasSurface, model: ReportModel, view: TimeV
   context.fillText('virtual ms', view.left - 10, surface.height - 9)
   context.textAlign = 'left'
   surface.clipTime(view)
-  for (let us = Math.ceil(view.startUs / stepUs) * stepUs; us <= view.stopUs; us += stepUs) {
+  for (let us = firstTickUs(view, stepUs); us <= view.stopUs; us += stepUs) {
     const x = Math.round(view.x(us))
     context.fillStyle = colours.line
     context.fillRect(x, surface.height - 18, 1, 18)
     context.fillStyle = colours.muted
-    context.fillText(tickText(us, stepUs), x + 4, surface.height - 9)
+    context.fillText(tickText(us - view.originUs, stepUs), x + 4, surface.height - 9)
   }
   drawPhases(surface, model, view, colours)
   drawFlags(surface, model, view, colours)

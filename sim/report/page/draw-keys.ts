@@ -106,7 +106,8 @@ function drawOperation(
   const isBlocked = story.blocked === operation.number
   const isOpen = operation.returnedUs === undefined
   const isSolid = !isOpen && !isBlocked && (place >= 0 || story.verdict === 'ok' || story.verdict === 'unchecked')
-  const colour = isBlocked ? colours.bad : colours[operation.kind]
+  const colour =
+    isBlocked || isOpen ? colours.bad : operation.isLocal === true ? colours.muted : colours[operation.kind]
   const alpha = isShown(i) ? 1 : 0.2
   context.fillStyle = context.strokeStyle = colour
   context.globalAlpha = alpha * (isSolid || isBlocked ? 1 : 0.25)
@@ -155,9 +156,9 @@ function drawPointer(context: CanvasRenderingContext2D, x: number, y: number): v
   context.fill()
 }
 
-function labelOf({ kind, value, response }: RecordedOperation, place: number): string {
+function labelOf({ kind, value, response, isLocal }: RecordedOperation, place: number): string {
   const order = place < 0 ? '' : `${place + 1}· `
   if (kind === 'set') return `${order}=${value ?? ''}${response === 'ok' ? '' : ` ${response}`}`
   if (kind === 'delete') return `${order}del${response === 'ok' ? '' : ` ${response}`}`
-  return `${order}${response === 'ok' ? (value ?? '') : response === 'missing' ? '∅' : response}`
+  return `${isLocal === true ? 'local ' : order}${response === 'ok' ? (value ?? '') : response === 'missing' ? '∅' : response}`
 }

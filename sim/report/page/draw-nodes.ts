@@ -1,4 +1,4 @@
-import { msText, partitionText } from '../format.ts'
+import { partitionText } from '../format.ts'
 import type { RoleSpan } from '../page-data.ts'
 import { eventId, firstAt } from './model.ts'
 import type { ReportModel } from './model.ts'
@@ -92,7 +92,7 @@ export function drawProcesses({ surface, model, view, colours, rows }: NodesScen
     const width = Math.max(x1 - x0, 1)
     context.fillStyle = kind === 'up' ? colours.up : colours.paused
     context.fillRect(x0, y, width, PROCESS_HEIGHT)
-    const text = `${model.data.nodes[node] ?? ''} ${kind} from ${msText(fromUs)} to ${msText(toUs)} ms`
+    const text = `${model.data.nodes[node] ?? ''} ${kind} from ${model.timeText(fromUs)} to ${model.timeText(toUs)} ms`
     surface.addBox(x0, y, x0 + width, y + PROCESS_HEIGHT, -1, text)
     if (kind === 'paused') {
       context.fillStyle = colours.text
@@ -163,7 +163,7 @@ function drawRole({ surface, model, view, colours, rows }: NodesScene, role: Rol
     x0 + width,
     y + height,
     -1,
-    `${where} ${role.kind}${role.term === 0 ? '' : ` of term ${role.term}`}\nfrom ${msText(role.fromUs)} to ${msText(role.toUs)} ms`
+    `${where} ${role.kind}${role.term === 0 ? '' : ` of term ${role.term}`}\nfrom ${model.timeText(role.fromUs)} to ${model.timeText(role.toUs)} ms`
   )
 }
 

@@ -1,4 +1,3 @@
-import { msText } from '../format.ts'
 import { create, element, oncePerFrame } from './dom.ts'
 import { eventOf, firstAt } from './model.ts'
 import type { ReportModel } from './model.ts'
@@ -157,6 +156,7 @@ export class EventList {
     const atUs = model.atUs(id)
     const isInView = atUs <= this.#view.stopUs && model.endUs(id) >= this.#view.startUs
     const line = create('div', `event ${eventOf(id).kind}${isInView ? ' in-view' : ''}`)
+    line.classList.toggle('failed', model.isFailedRequest(id))
     line.id = `event-${row}`
     line.dataset['id'] = String(id)
     line.style.transform = `translateY(${y}px)`
@@ -165,7 +165,7 @@ export class EventList {
     line.setAttribute('aria-posinset', String(row + 1))
     line.setAttribute('aria-setsize', String(this.#events.length))
     line.append(
-      create('span', 'at', msText(atUs)),
+      create('span', 'at', model.timeText(atUs)),
       create('span', 'node', model.nodeText(id)),
       create('span', 'what', model.text(id))
     )

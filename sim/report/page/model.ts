@@ -1,11 +1,12 @@
 import type { PageData } from '../page-data.ts'
 import { decodeFact } from '../columns.ts'
-import { factText, operationText, partitionText } from '../format.ts'
+import { factText, FAILURE_TEXTS, msText, operationText, partitionText } from '../format.ts'
 
 /** The kinds of events. Simultaneous events are sorted in this order. A fact is something that happened on a node. */
 export const EVENT_KINDS = ['violation', 'fault', 'fact', 'operation', 'message'] as const
 export type EventKind = (typeof EVENT_KINDS)[number]
 const KIND_COUNT_MAX = 8
+const ROLE_CHANGES: Readonly<Record<string, string>> = { won: ': new master', deposed: ': no longer master' }
 
 export interface PageEvent {
   readonly kind: EventKind
@@ -62,6 +63,16 @@ export class ReportModel {
     this.events = this.#byTime()
   }
 
+  /** A point in time as the page shows it, in ms. */
+  timeText(us: number): string {
+    return msText(Math.round(us) - this.data.originUs)
+  }
+
+  isFailedRequest(id: number): boolean {
+    const { kind, i } = eventOf(id)
+    return kind === 'operation' && this.data.operations[i]?.returnedUs === undefined
+  }
+
   isLost(message: number): boolean {
     return (this.data.messages.tookUs[message] ?? 0) < 0
   }
@@ -96,7 +107,7 @@ export class ReportModel {
       case 'fault':
         return this.data.faults[i]?.toUs ?? 0
       case 'operation':
-        return this.data.operations[i]?.returnedUs ?? this.atUs(id)
+        return this.data.operations[i]?.endedUs ?? this.atUs(id)
       case 'message':
         return this.arrivedUs[i] ?? 0
       default:
@@ -133,11 +144,15 @@ export class ReportModel {
       }
       case 'fault':
         return data.faults[i]?.text ?? ''
-      case 'fact':
-        return factText(decodeFact(data.facts, i, this.factUs[i] ?? 0, data.nodes, data.texts))
+      case 'fact': {
+        const fact = decodeFact(data.facts, i, this.factUs[i] ?? 0, data.nodes, data.texts)
+        return `${factText(fact)}${ROLE_CHANGES[fact.kind] ?? ''}`
+      }
       case 'operation': {
         const operation = data.operations[i]
-        return operation === undefined ? '' : operationText(operation)
+        if (operation === undefined) return ''
+        const note = FAILURE_TEXTS[operation.response] ?? (operation.isLocal === true ? 'may be stale' : undefined)
+        return `${operationText(operation)}${note === undefined ? '' : ` (${note})`}`
       }
       case 'message':
         return `→ ${data.nodes[data.messages.to[i] ?? 0] ?? '?'} ${this.channel(i)}: ${this.messageText(i)}${this.isLost(i) ? ' ✕ lost' : ''}`

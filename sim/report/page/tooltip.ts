@@ -7,10 +7,10 @@ import type { ReportModel } from './model.ts'
 export function describeEvent(model: ReportModel, id: number): string {
   const { kind, i } = eventOf(id)
   const [atUs, endUs] = [model.atUs(id), model.endUs(id)]
-  const head = `${msText(atUs)} ms  ${model.nodeText(id)}  ${kind}`
+  const head = `${model.timeText(atUs)} ms  ${model.nodeText(id)}  ${kind}`
   const { data } = model
   if (kind === 'message') {
-    const way = model.isLost(i) ? 'lost' : `delivered at ${msText(endUs)} ms, after ${msText(endUs - atUs)} ms`
+    const way = model.isLost(i) ? 'lost' : `delivered at ${model.timeText(endUs)} ms, after ${msText(endUs - atUs)} ms`
     return `${head} → ${data.nodes[data.messages.to[i] ?? 0] ?? '?'} (${model.channel(i)}), ${way}\n${model.messageText(i).replaceAll('; ', '\n')}`
   }
   if (kind === 'operation') {
@@ -21,10 +21,10 @@ export function describeEvent(model: ReportModel, id: number): string {
       : place < 0
         ? '\nNot in the order found.'
         : `\nPlace ${place + 1} in the order found.`
-    return `${head}\n${model.text(id)}${story?.verdict === 'unchecked' ? '' : order}`
+    return `${head}\n${model.text(id)}${story?.verdict === 'unchecked' || data.operations[i]?.isLocal === true ? '' : order}`
   }
   if (kind === 'fault')
-    return `${head}, step ${data.faults[i]?.step ?? 0}${endUs > atUs ? `, until ${msText(endUs)} ms` : ''}\n${model.text(id)}`
+    return `${head}, step ${data.faults[i]?.step ?? 0}${endUs > atUs ? `, until ${model.timeText(endUs)} ms` : ''}\n${model.text(id)}`
   return `${head}\n${model.text(id)}`
 }
 

@@ -4,6 +4,8 @@ const SPAN_US_MIN = 20
 /** The visible range of simulated time, shared by all panes with a time axis. */
 export class TimeViewport {
   readonly endUs: number
+  /** The time that is shown as 0. */
+  readonly originUs: number
   startUs = 0
   spanUs: number
   /** The left edge and the width of the time axis, in pixels. */
@@ -11,7 +13,8 @@ export class TimeViewport {
   width = 1
   #listeners: Array<() => void> = []
 
-  constructor(endUs: number) {
+  constructor(endUs: number, originUs = 0) {
+    this.originUs = originUs
     this.endUs = Math.max(endUs, SPAN_US_MIN)
     this.spanUs = this.endUs
   }
