@@ -1,5 +1,7 @@
+import { defaultTuning } from '../../src/ports/index.ts'
 import type { KvResponse } from '../../src/ports/index.ts'
 import { bucketOf, partitionOf } from '../../src/core/placement/index.ts'
+import type { Scenario } from '../scenario/scenario.ts'
 import type { World } from '../world/world.ts'
 import type { ClientWorkload } from './client-workload.ts'
 
@@ -46,9 +48,12 @@ export async function findExcessiveAge(
   clients: ClientWorkload,
   names: readonly string[],
   limitMs: number,
-  heartbeatMs: number
+  { tuning, isProduction }: Scenario
 ): Promise<string | undefined> {
-  const ageMsMax = Math.max(QUIET_AGE_MS_MAX, QUIET_AGE_HEARTBEATS_MAX * heartbeatMs)
+  const { heartbeatMs, electionTimeoutMsMin } = { ...defaultTuning, ...tuning }
+  // An operator's longer election timeout lets idle groups be silent for longer, in proportion.
+  const factor = isProduction ? Math.max(1, electionTimeoutMsMin / defaultTuning.electionTimeoutMsMin) : 1
+  const ageMsMax = Math.max(factor * QUIET_AGE_MS_MAX, QUIET_AGE_HEARTBEATS_MAX * heartbeatMs)
   await world.run(QUIET_MS)
   for (const untilMs = world.nowMs + limitMs; ; await world.run(RETRY_MS)) {
     const violation = await findExcessiveAgeNow(world, clients, names, ageMsMax)

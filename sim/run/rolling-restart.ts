@@ -1,20 +1,20 @@
 import type { VirtualNode, World } from '../world/world.ts'
-import type { ActiveFaultSet } from './active-fault-set.ts'
 import type { Note } from './network-fault-injector.ts'
 
 const POLL_US = 10_000
 
 /**
  * Stops each node gracefully, starts it `downUs` after its exit, and waits until it is ready before the next one.
- * @param onCutShort called if the faults end before the last node is ready
+ * @param isOver whether the faults have ended, and with them the restart
+ * @returns a function that tells what the restart waits for, or undefined once it is complete
  */
 export function restartInTurn(
-  { world, activeFaults }: { readonly world: World; readonly activeFaults: ActiveFaultSet },
+  world: World,
   nodes: readonly VirtualNode[],
   downUs: number,
   note: Note,
-  onCutShort: (waitsFor: string) => void
-): void {
+  isOver: () => boolean
+): () => string | undefined {
   function* restart(): Generator<string, void> {
     for (const node of nodes) {
       const { name, processNumber } = node
@@ -30,15 +30,16 @@ export function restartInTurn(
     note('end of restart')
   }
   const procedure = restart()
-  let waitsFor = ''
-  const end = (): void => onCutShort(waitsFor)
+  let waitsFor: string | undefined
   const resume = (): void => {
-    if (!activeFaults.has(end)) return
+    if (isOver()) return
     const next = procedure.next()
-    if (next.done === true) return activeFaults.delete(end)
-    waitsFor = next.value
-    world.events.after(POLL_US, resume)
+    if (next.done === true) waitsFor = undefined
+    else {
+      waitsFor = next.value
+      world.events.after(POLL_US, resume)
+    }
   }
-  activeFaults.add(end)
   resume()
+  return () => waitsFor
 }

@@ -475,9 +475,8 @@ export class StepExecutor {
       case 'restart': {
         const nodes = names([action.nodes])
         if (nodes.every(({ driver }) => driver === undefined)) return this.#skip('it names no running node')
-        return restartInTurn({ world, activeFaults: this.#activeFaults }, nodes, action.downUs, note, (waitsFor) =>
-          this.#context.idleSteps.skip(step.id, `at the end of the scenario it still waited for ${waitsFor}`)
-        )
+        const waitsFor = restartInTurn(world, nodes, action.downUs, note, () => this.#isOver)
+        return this.#skip(() => waitsFor() && `at the end of the scenario it still waited for ${waitsFor()}`)
       }
       case 'without-replicas':
         note(`${action.count} members without replicas come and go`)

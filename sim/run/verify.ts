@@ -148,11 +148,10 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
     const untrue = (): string | undefined => findStatusViolation(context, compared)
     if (!(await settles(world, () => untrue() === undefined, CATCH_UP_MS)))
       context.violate('status', `after healing, ${untrue()}`)
-    const { heartbeatMs = defaultTuning.heartbeatMs } = scenario.tuning
     const vague =
       isBrief(scenario) || hasExcessiveDrift(scenario)
         ? undefined
-        : await findExcessiveAge(world, clients, compared, CATCH_UP_MS, heartbeatMs)
+        : await findExcessiveAge(world, clients, compared, CATCH_UP_MS, scenario)
     if (vague !== undefined) context.violate('vague-age', `after healing, ${vague}`)
     for (const name of compared) {
       const unstoredBytes = (): number => world.node(name).driver?.status().storage.unstoredBytes ?? 0

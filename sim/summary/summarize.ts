@@ -3,7 +3,7 @@ import { findOutages } from './outages.ts'
 import type { Outage } from './outages.ts'
 import type { ClientRequest, Timeline } from './timeline.ts'
 
-/** What clients saw of the requests that they sent in some time. */
+/** What clients saw in some time. A request counts when it ends, so that a fault does not show before its time. */
 export interface Figures {
   readonly succeeded: number
   readonly rejected: number
@@ -47,17 +47,17 @@ export function summarize(timeline: Timeline): Summary {
       scenario.durationUs
     )
   const [writeOutages, readOutages] = [outagesOf(true), outagesOf(false)]
-  const sentIn = (fromUs: number, toUs: number): ClientRequest[] =>
-    requests.filter(({ calledUs }) => calledUs >= fromUs && calledUs < toUs)
+  const endedIn = (fromUs: number, toUs: number): ClientRequest[] =>
+    requests.filter(({ endedUs }) => endedUs >= fromUs && Math.min(endedUs, scenario.durationUs) < toUs)
   const figuresOf = (fromUs: number, toUs: number): Figures => ({
-    ...countOutcomes(sentIn(fromUs, toUs)),
+    ...countOutcomes(endedIn(fromUs, toUs)),
     outageMs: longestMs(writeOutages, fromUs, toUs),
     readOutageMs: longestMs(readOutages, fromUs, toUs)
   })
   const boundaries = findBoundaries(timeline)
   const phases = boundaries.map(({ atUs, ...boundary }, index): Phase => {
     const toUs = boundaries[index + 1]?.atUs ?? Infinity
-    const failed = sentIn(atUs, toUs).filter(({ outcome }) => outcome !== 'succeeded')
+    const failed = endedIn(atUs, toUs).filter(({ outcome }) => outcome !== 'succeeded')
     return {
       ...boundary,
       atMs: atUs / 1000,
