@@ -112,6 +112,8 @@ const SLOW: readonly string[] = [
   'server/redis/pipelines.',
   'server/redis/sizes.',
   'sim/command.',
+  'sim/failure-table.',
+  'sim/user-scenarios.',
   'sim/late-starts.',
   'sim/losses.',
   'sim/main-scenarios.',

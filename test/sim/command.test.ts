@@ -1,10 +1,12 @@
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { SYSTEM_PARTITION } from '../../src/base/index.ts'
 import { parseArguments } from '../../sim/cli/arguments.ts'
 import { createJobs } from '../../sim/cli/command.ts'
-import { formatViolation } from '../../sim/cli/jobs.ts'
+import { buildScenario, formatViolation } from '../../sim/cli/jobs.ts'
+import type { JobResult } from '../../sim/cli/jobs.ts'
+import type { CombinedPhase } from '../../sim/summary/index.ts'
 import { expect, suite } from '../harness.ts'
 import { temporaryDirectory } from '../process/processes.ts'
 
@@ -36,6 +38,47 @@ suite('the command of the simulator', ({ test }) => {
       return 'jobs' in found ? found.jobs.map(({ seed }) => seed) : found
     }
     expect.equal([seedsOf('seed: 73'), seedsOf('seed: 73', '--seed', '5'), seedsOf('nodes: 3')], [['73'], ['5'], ['1']])
+  })
+
+  test('runs a shipped scenario by its name from anywhere, and suggests one for a slip', () => {
+    const jobsOf = (name: string): unknown => {
+      const parsed = parseArguments([name])
+      const found = 'error' in parsed ? parsed : createJobs(parsed)
+      return 'jobs' in found ? found.jobs.map((job) => buildScenario(job).name) : found
+    }
+    expect.equal(jobsOf('isolate-master'), ['isolate-master'])
+    expect.match(JSON.stringify(jobsOf('isolate-mastr')), /did you mean ..isolate-master/)
+  })
+
+  test('gives the times of the file in the trace and in JSON, and fails for a broken bound', () => {
+    const file = join(temporaryDirectory(), 'mine.yaml')
+    writeFileSync(
+      file,
+      'clients: 10/s\nsteps: [{at: 1s, isolate: node1}]\nduration: 4s\nexpect: {outage-max: 100ms, heals: false}'
+    )
+    const run = (flag: string) => spawnSync(process.execPath, ['sim/main.ts', file, flag], { encoding: 'utf8' })
+    expect.match(run('--trace').stdout, /^ +1000\.000 ms \* +fault 1/m)
+    const { status, stdout } = run('--json')
+    const { passed, phases, runs } = JSON.parse(stdout) as {
+      passed: boolean
+      phases: CombinedPhase[]
+      runs: JobResult[]
+    }
+    expect.equal([status, passed, phases.map(({ atMs }) => atMs)], [1, false, [0, 1000]])
+    expect.match(runs[0]!.violations[0]!, /^expectation: at 4000 ms: outage-max is 100ms/)
+  })
+
+  test('rejects flags that do not go together', () => {
+    for (const [args, flag] of [
+      ['--rtt 80ms', '--rtt'],
+      ['--config c.yaml --trace', '--trace'],
+      ['--config c.yaml mine.yaml', 'mine.yaml'],
+      ['--seeds 3 --json', '--json'],
+      ['mine.yaml --kept', '--kept']
+    ] as const) {
+      const parsed = parseArguments(args.split(' '))
+      expect.is('error' in parsed && parsed.error.split(':')[0], flag)
+    }
   })
 
   test('calls the partition of the cluster map "system", as the report page does', () => {

@@ -487,7 +487,7 @@ suite('the report page', ({ test }) => {
     expect.match(header, /3 violations/)
     expect.match(header, /first<\/span> <b>vote-once/)
     expect.match(header, /last<\/span> <b>no-crash/)
-    expect.match(header, 'npm run sim -- --scenario &#39;sim/scenarios/a scenario.yaml&#39; --seed 7')
+    expect.match(header, 'npm run sim -- &#39;a scenario&#39; --seed 7')
     expect.match(renderReport(EMPTY, 'gokeydb sim --again'), 'gokeydb sim --again')
     expect.match(renderReport(EMPTY), 'no invariant violated')
   })
