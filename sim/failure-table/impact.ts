@@ -66,7 +66,7 @@ function downtimeOf(outages: readonly Outage[], period: FaultPeriod): Downtime {
   if (longest === undefined) return { ms: 0, needsRepair: false }
   return {
     ms: lengthOf(longest) / 1000,
-    needsRepair: longest.fromUs < lateUs(period) && longest.toUs > period.repairUs
+    needsRepair: longest.fromUs < lateUs(period) && longest.toUs >= period.repairUs
   }
 }
 

@@ -196,6 +196,8 @@ export class StepExecutor {
         return
       case 'wipe':
         note(`wipe ${name}`)
+        // The only node takes all committed entries with it, like a lost quorum.
+        if (world.nodes.size === 1) this.quorumLoss.hasBegun = true
         world.wipe(name)
         this.#context.observer.forget(name, world.events.nowUs, (range) => node.disk.contents(range))
         world.startIfStopped(name)

@@ -81,6 +81,11 @@ suite('the table of failures', ({ test }) => {
     )
   })
 
+  test('shows that a single node loses its writes with its disk', async () => {
+    const [row] = await rowsOf(layoutOf(group()), 'a-lost')
+    expect.ok(row!.hasLostWrites)
+  })
+
   test("uses the file's tuning, and names whose clients are cut off", async () => {
     const [row] = await rowsOf(layoutOf(`${group('b', 'c')}\ntuning: {election_timeout_ms: 3000}`), 'a-isolated')
     expect.ok(row!.writes.median.ms > 2500 && !row!.writes.median.needsRepair, JSON.stringify(row))
