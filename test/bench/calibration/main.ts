@@ -6,14 +6,15 @@ import { planFailures, readLayout } from '../../../sim/failure-table/index.ts'
 import type { Failure } from '../../../sim/failure-table/index.ts'
 import { runMain, showProgress } from '../../acceptance/checks.ts'
 import { insideNamespace, ip, NamespaceMachine } from '../../process/namespaces.ts'
-import { option, parseOptions } from '../../support/options.ts'
+import { option, parseOptions, UsageError } from '../../support/options.ts'
 import { median } from '../../support/statistics.ts'
 import { RealCluster } from './real-cluster.ts'
 import type { ClusterSection, RealNode } from './real-cluster.ts'
 
-const USAGE = `npm run bench -- calibration [--rounds 5] [--seeds 7]
-  --rounds N  how often each fault is injected into real processes
-  --seeds N   how often it is simulated`
+const USAGE = `npm run bench -- calibration [--rounds 5] [--seeds 7] [--only TEXT]
+  --rounds N   how often each fault is injected into real processes
+  --seeds N    how often it is simulated
+  --only TEXT  only the cluster with this text in its name: three, or config`
 
 const TOLERANCE = 0.3
 const TOLERANCE_MS = 200
@@ -64,9 +65,10 @@ async function measureFaults(cluster: RealCluster, title: string, rounds: number
     await Promise.all(cluster.nodes.map((node) => node.start()))
     for (let round = 0; round < rounds; round++)
       for (const [index, [name, , measure]] of FAULTS.entries()) {
-        showProgress((round + index / FAULTS.length) / rounds, `${title}: ${name}`)
         await cluster.settle()
-        outages[index]!.push(await measure(cluster))
+        const outageMs = await measure(cluster)
+        outages[index]!.push(outageMs)
+        console.error(`${title}, round ${round + 1} of ${rounds}, ${name}: ${outageMs.toFixed(0)} ms`)
       }
   } finally {
     await Promise.all(cluster.nodes.map(({ process }) => process.kill()))
@@ -88,10 +90,16 @@ const describe = (ms: readonly number[]): string =>
   `${median(ms).toFixed(0)} (${Math.min(...ms).toFixed(0)}–${Math.max(...ms).toFixed(0)})`
 
 await runMain(USAGE, async () => {
-  const { rounds, seeds } = parseOptions(
-    { rounds: option.number('--rounds', 5), seeds: option.number('--seeds', 7) },
+  const {
+    rounds,
+    seeds,
+    only = ''
+  } = parseOptions(
+    { rounds: option.number('--rounds', 5), seeds: option.number('--seeds', 7), only: option.text('--only') },
     { args: process.argv.slice(2).filter((word) => word !== 'calibration') }
   )
+  const clusters = Object.entries(CLUSTERS).filter(([title]) => title.includes(only))
+  if (clusters.length === 0) throw new UsageError(`--only: no cluster is called "${only}"`)
   const refusal = insideNamespace(import.meta.url)
   if (refusal !== undefined) throw new Error(`the calibration needs network namespaces: ${refusal.cannot}`)
   ip('link', 'set', 'lo', 'up')
@@ -99,7 +107,7 @@ await runMain(USAGE, async () => {
   let missCount = 0
   console.log('| cluster | fault | simulated write outage, ms | measured, ms | medians within 30 % or 200 ms |')
   console.log('| --- | --- | ---: | ---: | --- |')
-  for (const [title, section] of Object.entries(CLUSTERS)) {
+  for (const [title, section] of clusters) {
     const nodeCount = section.master_slaves.reduce((sum, { slaves }) => sum + 1 + slaves.length, 0)
     while (machines.length < nodeCount) machines.push(await NamespaceMachine.make(machines.length + 1))
     const cluster = new RealCluster(section, machines)

@@ -16,8 +16,8 @@ export interface ClusterSection {
 }
 
 const HTTP_PORT = 8080
-/** The probes run for this long before a fault, as in the simulator's table, and after the cluster has recovered. */
-const QUIET_MS = 1000
+/** The probes run for this long before a fault, and after the cluster has recovered. */
+const QUIET_MS = 500
 const RECOVERY_MS_MAX = 120_000
 /** The probes come from another namespace, and would need a token. */
 const ENVIRONMENT = { GOKEYDB_INSECURE: '1', GOKEYDB_NETWORK_BIND_IP: '0.0.0.0' }
