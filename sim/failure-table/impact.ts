@@ -27,10 +27,7 @@ export interface Impact {
   readonly hasLostWrites: boolean
 }
 
-/**
- * An outage counts if it exceeds the longest before the failure by this much. Any failure delays a few requests to other
- * partitions by some 20 ms, until their node tries another replica.
- */
+/** An outage counts if it exceeds the longest before the failure by this much. Less is within a real node's jitter. */
 export const MARGIN_MS = 50
 /** Violations which mean that an acknowledged write is gone, even if a later one has replaced it. */
 const LOSSES: ReadonlySet<string> = new Set(['linearizability', 'leader-completeness'])

@@ -1,6 +1,6 @@
 import { countText } from '../../src/base/index.ts'
 import { writeDuration } from '../scenario/index.ts'
-import { formatMs, wrap } from '../summary/index.ts'
+import { formatMs, median, wrap } from '../summary/index.ts'
 import type { Failure } from './failures.ts'
 import { MARGIN_MS } from './impact.ts'
 import type { Downtime, Impact } from './impact.ts'
@@ -12,7 +12,7 @@ interface Outages {
   readonly worst: Downtime
 }
 
-/** What a failure cost in all its runs. Apart from the medians, it has the worst of them. */
+/** What a failure cost in all its runs. `keysAffected` is the median; `cutOff` and a loss count from any run. */
 export interface Row extends Pick<Failure, 'id' | 'subject' | 'title'>, Omit<Impact, 'writes' | 'reads'> {
   readonly writes: Outages
   readonly reads: Outages
@@ -30,7 +30,7 @@ export function buildRow(layout: Layout, { id, subject, title }: Failure, impact
     title,
     writes: outagesOf('writes'),
     reads: outagesOf('reads'),
-    keysAffected: Math.max(...impacts.map(({ keysAffected }) => keysAffected)),
+    keysAffected: median(impacts.map(({ keysAffected }) => keysAffected)),
     cutOff: layout.nodes
       .map(({ name }) => name)
       .filter((name) => impacts.some(({ cutOff }) => cutOff.includes(simulatedName(layout, name)))),

@@ -15,7 +15,7 @@ interface Written {
 
 /**
  * Measures outages exactly, which random clients cannot: at fixed intervals, and right after each step, it writes and
- * reads each partition through each node. A probe is left out while the previous one of its kind is in flight.
+ * reads each partition through each node. A probe is left out while the previous one of its key is in flight.
  */
 export class ProbeWorkload {
   readonly #world: World
@@ -83,10 +83,10 @@ export class ProbeWorkload {
   }
 
   #probe(node: VirtualNode, kind: Request['kind'], tag: string): void {
-    const probe = `${kind} ${tag} ${node.name}`
+    const key = `${tag}${node.name}-${this.#generation}`
+    const probe = `${kind} ${key}`
     if (this.#inFlight.has(probe)) return
     this.#inFlight.add(probe)
-    const key = `${tag}${node.name}-${this.#generation}`
     const value = kind === 'set' ? `p${++this.#valueCount}` : undefined
     const request = { kind, key, value, through: node.name, timeoutUs: PROBE_TIMEOUT_US }
     this.#clients.send(node, { ...request, consistency: 'linearizable' }, (response) => {

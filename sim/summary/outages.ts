@@ -20,10 +20,10 @@ export function findOutages(requests: readonly ClientRequest[], endUs: number): 
       .filter(({ outcome, endedUs }) => outcome === 'succeeded' && endedUs <= endUs)
       .sort((a, b) => a.endedUs - b.endedUs)
     let servedUs = -Infinity
-    /** The first request that was sent later than all that have succeeded. An earlier one has been overtaken. */
+    /** The first request that was sent later than all that have succeeded. Any other is merely slow. */
     let waiting = 0
     for (const { calledUs, endedUs } of [...successes, { calledUs: Infinity, endedUs: endUs }]) {
-      const fromUs = Math.max(servedUs, Math.min(calledUs, sent[waiting]?.calledUs ?? Infinity))
+      const fromUs = Math.max(servedUs, sent[waiting]?.calledUs ?? Infinity)
       if (fromUs < endedUs) outages.push({ partition, fromUs, toUs: endedUs })
       servedUs = endedUs
       while (waiting < sent.length && sent[waiting]!.calledUs <= calledUs) waiting++

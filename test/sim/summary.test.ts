@@ -59,6 +59,10 @@ suite('an outage', ({ test }) => {
     expect.equal(outagesOf(write(0, 20), write(10, 3000, 'unknown'), write(3100, 3200)), ['p0 0-20', 'p0 20-3200'])
   })
 
+  test('is no request that is slower than one that was sent with it', () => {
+    expect.equal(outagesOf(write(0, 1), write(0, 90)), ['p0 0-1'])
+  })
+
   test('is not prolonged by a node that hangs while others serve', () => {
     expect.equal(outagesOf(write(0, 3000, 'unknown'), write(0, 1), write(500, 501)), ['p0 0-1', 'p0 500-501'])
   })
