@@ -3,6 +3,8 @@ import type { Note } from './network-fault-injector.ts'
 
 const POLL_US = 10_000
 
+const isReady = ({ driver }: VirtualNode): boolean => driver?.readiness().ready === true
+
 /**
  * Stops each node gracefully, starts it `downUs` after its exit, and waits until it is ready before the next one.
  * @param isOver whether the faults have ended, and with them the restart
@@ -25,7 +27,7 @@ export function restartInTurn(
       for (let waitedUs = 0; waitedUs < downUs; waitedUs += POLL_US) yield `${name} to start`
       note(`start ${name}`, [name])
       world.startIfStopped(name)
-      while (node.driver?.readiness().ready !== true) yield `${name} to be ready`
+      while (!isReady(node)) yield `${name} to be ready`
     }
     note('end of restart')
   }

@@ -1,4 +1,3 @@
-import type { RecordedFault } from '../run/recording.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 
 /** A write or a linearizable read, as its client saw it. */
@@ -19,7 +18,13 @@ export interface Timeline {
   readonly scenario: Scenario
   /** In the order in which they were sent. */
   readonly requests: readonly ClientRequest[]
-  readonly faults: readonly RecordedFault[]
+  /** What the steps did, and to which nodes. */
+  readonly faults: ReadonlyArray<{
+    readonly atUs: number
+    readonly step: number
+    readonly text: string
+    readonly nodes: readonly string[]
+  }>
   /** The elections that nodes won, except those of the coordinator. */
   readonly elections: ReadonlyArray<{ readonly atUs: number; readonly node: string }>
 }
