@@ -138,7 +138,7 @@ export function readScenario(
 ): { readonly scenario: Scenario } | { readonly errors: readonly ScenarioError[] } {
   const { report, errors } = collectErrors()
   const root = readTree(source, report)
-  if (root?.kind === 'nothing') report(root.at, 'the scenario is empty; give at least one key, such as "nodes: 3"')
+  if (root?.kind === 'nothing') report(root.at, 'the scenario is empty; give at least one key, such as "clients: 50/s"')
   const scenario = root === undefined ? undefined : readRoot(root, file, report)
   return scenario === undefined || errors().length > 0 ? { errors: errors() } : { scenario }
 }

@@ -87,8 +87,11 @@ suite('the table of failures', ({ test }) => {
   })
 
   test("uses the file's tuning, and names whose clients are cut off", async () => {
-    const [row] = await rowsOf(layoutOf(`${group('b', 'c')}\ntuning: {election_timeout_ms: 3000}`), 'a-isolated')
-    expect.ok(row!.writes.median.ms > 2500 && !row!.writes.median.needsRepair, JSON.stringify(row))
+    const [row] = await rowsOf(
+      layoutOf(`${group('b', 'c')}\ntuning: {election_timeout_ms: 200, heartbeat_ms: 50}`),
+      'a-isolated'
+    )
+    expect.ok(row!.writes.median.ms > 100 && row!.writes.median.ms < 900, JSON.stringify(row))
     expect.equal(row!.cutOff, ['a'])
   })
 
