@@ -63,6 +63,9 @@ async function measureFaults(cluster: RealCluster, title: string, rounds: number
   const outages = FAULTS.map((): number[] => [])
   try {
     await Promise.all(cluster.nodes.map((node) => node.start()))
+    await cluster.settle()
+    const noiseMs = await cluster.measure(() => {})
+    console.error(`${title}, no fault: ${noiseMs.toFixed(0)} ms; if that is over 50, the machine is too busy`)
     for (let round = 0; round < rounds; round++)
       for (const [index, [name, , measure]] of FAULTS.entries()) {
         await cluster.settle()
