@@ -39,6 +39,33 @@ for (const [isRemote, partitions] of [
         return response.kind === 'committed' ? response.replies?.[0] : response
       }
 
+      test('EXPECT undoes a transaction unless one element is as given, and reads no other key', async () => {
+        await run([
+          ['HSET', '{e}h', 'f', 'v'],
+          ['ZADD', '{e}z', '1.5', 'm']
+        ])
+        for (const [words, kind] of [
+          ['{e}h EQ v HGET f', 'committed'],
+          ['{e}h NIL HGET g', 'committed'],
+          ['{e}z eq 1.5 zscore m', 'committed'],
+          ['{e}z EQ -1 PEXPIRETIME', 'committed'],
+          ['{e}h EQ w HGET f', 'UNEXPECTED'],
+          ['{e}h NIL HGET f', 'UNEXPECTED'],
+          ['{e}h EQ null HGET g', 'UNEXPECTED'],
+          ['{e}h NIL ZSCORE m', 'WRONGTYPE'],
+          ['{e}h NIL HGET', 'wrong number'],
+          ['{e}h EQ 2 EXISTS {e}z', 'syntax'],
+          ['{e}h NE w HGET f', 'syntax']
+        ] as const) {
+          const response = await run([
+            ['INCR', '{e}count'],
+            ['EXPECT', ...words.split(' ')]
+          ])
+          expect.match(JSON.stringify(response), kind, words)
+        }
+        expect.is(await reply('INCR', '{e}count'), 5)
+      })
+
       test('carry any bytes and integers', async () => {
         const bytes = Uint8Array.of(0xff, 0)
         expect.equal(
