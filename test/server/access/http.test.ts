@@ -286,6 +286,11 @@ suite('tokens over HTTP', ({ test }) => {
       }
     }))
 
+  test('a wrong token is rejected on this machine too, in both parsers', () =>
+    withAuth({ trusts: 'local' }, async ({ send }) => {
+      for (const request of ['GET /get?key=a', 'HEAD /get?key=a']) expect.match(await send(request, 'wrong'), /^401/)
+    }))
+
   test('a dry run of a plan needs an administrator, and the running plan does not', () =>
     withAuth({}, async ({ grant, send, node }) => {
       const [root, web] = [grant('root', { isAdmin: true }), grant('web', { write: ['*'] })]

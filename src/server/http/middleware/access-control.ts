@@ -41,10 +41,9 @@ export class AccessControl implements Middleware {
   onRequest(request: ArrivingRequest): KvErrorDetail | undefined {
     const { method, path, caller } = request
     const need = this.#requiredPermissionOf(method, path)
-    const principal = this.#gate.identify(caller, {
-      secret: parseBearerToken(request.header('authorization')),
-      isForwarded: request.isForwarded
-    })
+    const secret = parseBearerToken(request.header('authorization'))
+    // A token that is not the cluster's is wrong, or was meant for a proxy. Neither client is trusted as a local one.
+    const principal = this.#gate.identify(caller, { secret, isForwarded: request.isForwarded || secret !== undefined })
     if (!(principal instanceof Principal)) {
       if (need === 'nothing') return undefined
       if (principal.code === 'unauthorized') this.#gate.recordRejection(caller.address)
