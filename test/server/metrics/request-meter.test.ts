@@ -83,6 +83,14 @@ suite('the meter of requests', ({ test }) => {
       [0, undefined, 1, 1]
     )
     const last = reportOf(meter, WINDOW_MS)
-    expect.equal([last.hotKeys, last.slowKeys, last.hotPartitions], [[], [], []])
+    expect.equal([last.hotKeys, last.slowKeys.length, last.hotPartitions], [[], 1, []])
+    expect.equal([reportOf(meter, 119_999).slowKeys.length, reportOf(meter, 120_000).slowKeys], [1, []])
+  })
+
+  test('has the rate of a key that has been hot for 20 s', () => {
+    const meter = new RequestMeter(new Prng('meter'), 0)
+    for (let nowMs = 203_000; nowMs < 223_000; nowMs += 100)
+      meter.record([get('hot', nowMs), get('hot', nowMs), get('hot', nowMs)], nowMs)
+    expectNear(reportOf(meter, 223_000).hotKeys[0]?.perSecond, 30, 0.05)
   })
 })

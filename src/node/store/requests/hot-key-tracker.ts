@@ -4,15 +4,15 @@ import { bucketOf } from '../../../core/placement/index.ts'
 import { ACTIVITY_KEY_COUNT_MAX, ACTIVITY_LOAD_COUNT_MAX } from '../../../../protocols/cluster/index.ts'
 import type { BucketLoad, ClusterMap, NodeActivity } from '../../../../protocols/cluster/index.ts'
 
-/**
- * The two-minute window of the statistics consists of this many periods. When a new one begins, the oldest is dropped.
- */
-const PERIOD_COUNT = 4
-const PERIOD_MS = 30_000
-export const WINDOW_MS = PERIOD_COUNT * PERIOD_MS
+const PERIOD_MS = 10_000
+/** The slowest keys are kept for this many periods: two minutes. When a new one begins, the oldest is dropped. */
+const PERIOD_COUNT = 12
+/** Requests are counted over fewer periods, because a long mean hides a key that has just become hot. */
+const COUNTED_PERIOD_COUNT = 2
+export const WINDOW_MS = COUNTED_PERIOD_COUNT * PERIOD_MS
 /**
  * The most keys whose sampled requests are counted in one period. At this limit, the less requested half is dropped. A
- * key with 1 % of the requests is sampled often enough to stay. All periods together take up to 2 MiB.
+ * key with 1 % of the requests is sampled often enough to stay. All periods together take up to 1.5 MiB.
  */
 const COUNTED_KEYS_MAX = 512
 
@@ -60,7 +60,7 @@ function addLoad(loads: Map<Bucket, Load>, bucket: Bucket, count: number, totalM
   loads.set(bucket, load)
 }
 
-/** The hottest and the slowest keys and buckets of this node's clients in the last two minutes. */
+/** The hottest and the slowest keys and buckets of this node's clients. */
 export class HotKeyTracker {
   readonly #startedMs: number
   #period = new KeyStatsPeriod(0)
@@ -78,6 +78,11 @@ export class HotKeyTracker {
     if (number <= this.#period.number) return
     this.#period = new KeyStatsPeriod(number)
     this.#periods = [...this.#periods.filter((period) => period.number > number - PERIOD_COUNT), this.#period]
+    for (const period of this.#periods) {
+      if (period.number > number - COUNTED_PERIOD_COUNT) break
+      period.counts.clear()
+      period.loads.clear()
+    }
   }
 
   /** The latency in ms up to which `recordSlow` ignores a request. */
@@ -118,7 +123,7 @@ export class HotKeyTracker {
       for (const [id, count] of period.counts) counts.set(id, (counts.get(id) ?? 0) + count)
       for (const [id, each] of period.slow) if (each.ms > (slow.get(id)?.ms ?? -1)) slow.set(id, each)
     }
-    const beganMs = this.#startedMs + Math.max(0, this.#period.number - PERIOD_COUNT + 1) * PERIOD_MS
+    const beganMs = this.#startedMs + Math.max(0, this.#period.number - COUNTED_PERIOD_COUNT + 1) * PERIOD_MS
     return {
       windowMs: Math.round(this.#nowMs - beganMs),
       hotKeys: largest(counts, ACTIVITY_KEY_COUNT_MAX, ([, count]) => count).map(([id, count]) => ({
