@@ -241,7 +241,7 @@ suite('a cluster of three complete nodes in virtual time', ({ test }) => {
     expect.ok(await world.until(() => isReady() === false, 20_000))
     expect.match(
       world.node('c').driver?.status().reasons.join() ?? '',
-      /^masters: .* without a master at the moment: 0, 1; a, b cannot be reached$/
+      /^masters: partitions 0 and 1 have no master; a, b cannot be reached$/
     )
     world.crash('c')
     world.start('c')

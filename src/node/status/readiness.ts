@@ -1,3 +1,4 @@
+import { listText } from '../../base/index.ts'
 import type { MemberId } from '../../base/index.ts'
 import { groupsOf, partitionAt, rolesOf, runningPlan } from '../../core/cluster-map/index.ts'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.ts'
@@ -95,7 +96,7 @@ function checkMasters(view: NodeView, reports: readonly PartitionReport[]): Read
     return { name: 'masters', ok, detail }
   }
   const holders = new Set(positions.flatMap((position) => view.cluster.map?.partitions[position]?.replicas ?? []))
-  const text = `partitions held here without a master at the moment: ${positions.join(', ')}`
+  const text = `${positions.length === 1 ? `partition ${positions[0]} has` : `partitions ${listText(positions)} have`} no master`
   return { name: 'masters', ok, ...withAbsent(view, text, [...holders]) }
 }
 

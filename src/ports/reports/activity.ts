@@ -36,7 +36,7 @@ export const activitySchema = s.object({
     s.object({ name: s.string(), rates: s.nullable(rates) }),
     'By the node that the clients contacted. A member that did not respond has no rates.'
   ),
-  windowSeconds: s.integer('The time that the lists cover. `slowKeys` covers two minutes.'),
+  windowSeconds: s.integer('The time that the lists cover, but two minutes for `slowKeys`. The worst come first.'),
   hotKeys: s.array(
     s.object({ ...activeKey, perSecond: s.number() }),
     'Estimated from a sample. Only keys that the token may read.'
