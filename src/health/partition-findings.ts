@@ -171,6 +171,13 @@ export function* safetyFindings(
       what: `One more failure can stop ${exposed?.text ?? 'changes of the cluster map'}.`,
       next: 'Do not stop or restart another node until this is over.'
     }
+  } else if (state.hasShrunkToTwo === true && votes.spare(system) === 0) {
+    yield {
+      code: 'no_tolerance',
+      severity: 'warning',
+      what: 'Only two nodes are left, so one more failure can stop the cluster.',
+      next: 'No node can take the missing replicas. Add one.'
+    }
   }
   const working = new Set(
     state.members.filter((member) => isWorking(member) && !moves.isAdvancing(member.name)).map(({ name }) => name)

@@ -137,6 +137,8 @@ export interface ClusterState {
    * gone.
    */
   readonly isPlacedByFile: boolean
+  /** Whether the cluster is set to three or more replicas and has had three members, but only two are left. */
+  readonly hasShrunkToTwo?: boolean
   /** The zone in which the cluster keeps its masters, if there is one. */
   readonly preferredZone?: string | undefined
   readonly plan: Overview['plan']

@@ -75,6 +75,7 @@ const nextOf = (facts: Facts, code: string): string =>
 const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string]> = [
   ['one node runs alone', factsOf(healthyState(1, 4)), 'ok'],
   ['two nodes run', factsOf(healthyState(2, 4)), 'ok'],
+  ['two nodes are left of three', factsOf({ ...healthyState(2, 4), hasShrunkToTwo: true }), 'warning no_tolerance'],
   ['all members are in one zone', zoned('aaaa'), 'ok'],
   ['a zone has two of three voters', zoned('abca'), 'warning zone_needed'],
   [

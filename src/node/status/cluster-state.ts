@@ -47,6 +47,7 @@ export class ClusterStateCache {
       hearsMasters: rebalancer.reports.isListener,
       replaceAfterMs: options.tuning.replaceAfterMs,
       isPlacedByFile: map.replicaCount === PLACED_BY_FILE,
+      hasShrunkToTwo: map.members.length === 2 && map.memberIdMax > 2 && map.replicaCount > 2,
       preferredZone: preferredZoneOf(map),
       plan: map.plan && {
         state: map.plan.state,
