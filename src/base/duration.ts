@@ -36,3 +36,15 @@ export function parseDuration(text: string, bareUnit?: 'ms' | 's'): number | und
   // Removes the error of binary fractions: 1.1 * 3_600_000 is 3960000.0000000005.
   return Number.isInteger(totalMs) ? totalMs : Number(totalMs.toPrecision(15))
 }
+
+/** A duration in its two largest units: `1h5m`. */
+export function formatDuration(ms: number): string {
+  const seconds = Math.floor(ms / 1000)
+  if (seconds < 60) return `${seconds}s`
+  if (seconds < 3600) return `${Math.floor(seconds / 60)}m${seconds % 60}s`
+  const hours = Math.floor(seconds / 3600)
+  return hours < 24 ? `${hours}h${Math.floor(seconds / 60) % 60}m` : `${Math.floor(hours / 24)}d${hours % 24}h`
+}
+
+/** A Unix time in ms, in ISO 8601 to the second. */
+export const timeText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, '')

@@ -1,13 +1,6 @@
 import { oneLine } from './escapes.ts'
 
-/** A duration in its two largest units: `1h5m`. */
-export function formatDuration(ms: number): string {
-  const seconds = Math.floor(ms / 1000)
-  if (seconds < 60) return `${seconds}s`
-  if (seconds < 3600) return `${Math.floor(seconds / 60)}m${seconds % 60}s`
-  const hours = Math.floor(seconds / 3600)
-  return hours < 24 ? `${hours}h${Math.floor(seconds / 60) % 60}m` : `${Math.floor(hours / 24)}d${hours % 24}h`
-}
+export { formatDuration, timeText } from '../../base/index.ts'
 
 const SIZE_UNITS = ['KiB', 'MiB', 'GiB', 'TiB'] as const
 
@@ -95,6 +88,3 @@ export const jsonText = (value: unknown): string => `${JSON.stringify(value, und
 
 export const quoteForShell = (path: string): string =>
   /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`
-
-/** A Unix time in ms, in ISO 8601 to the second. */
-export const timeText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, '')
