@@ -28,7 +28,8 @@ export interface ClusterClient {
   /** Reads up to 128 keys through one node. */
   getMany(node: string, keys: readonly string[]): Promise<readonly Found[]>
   deleteMany(node: string, keys: readonly string[]): Promise<void>
-  deletePrefix(node: string, prefix: string): Promise<void>
+  /** Resolves to whether all keys with the prefix are gone. */
+  deletePrefix(node: string, prefix: string): Promise<boolean>
   close(): void
 }
 
@@ -86,8 +87,9 @@ export class HttpClusterClient implements ClusterClient {
     await this.#batch(node, 'delete', keys)
   }
 
-  async deletePrefix(node: string, prefix: string): Promise<void> {
-    await this.#request(node, 'DELETE', `/v1/kv?prefix=${encodeURIComponent(prefix)}&`)
+  async deletePrefix(node: string, prefix: string): Promise<boolean> {
+    const reply = await this.#request(node, 'DELETE', `/v1/kv?prefix=${encodeURIComponent(prefix)}&`)
+    return typeof reply !== 'string' && reply.status === 200
   }
 
   close(): void {

@@ -94,11 +94,15 @@ export class ConsistencyCheckWorkload {
 
   /** Stops the workload at once, without deleting its keys. They expire by themselves. */
   abort(): void {
-    this.#state = 'stopped'
+    this.#endVerification('stopped')
+    this.#world.client.close()
+  }
+
+  #endVerification(state: 'cleaning' | 'stopped'): void {
+    this.#state = state
     this.#timer?.cancel()
     for (const entry of this.#unaudited) this.#verifier.recordUnverified(entry)
     this.#unaudited.clear()
-    this.#world.client.close()
   }
 
   #tick(): void {
@@ -120,7 +124,8 @@ export class ConsistencyCheckWorkload {
 
   /**
    * Retries a write as a client would, to measure an outage. Each attempt writes a different key. All these keys have
-   * the hash tag of `tagged`, so they belong to the same partition.
+   * the hash tag of `tagged`, so they belong to the same partition. The retries outlast `finish`, so that an outage is
+   * measured to its end.
    */
   async #writeUntilAcknowledged(node: string, tagged: string): Promise<void> {
     const sinceMs = this.#world.nowMs()
@@ -132,7 +137,7 @@ export class ConsistencyCheckWorkload {
     this.#retryingCount++
     for (let attempt = 2; !isDone; attempt++) {
       await this.#sleep(RETRY_AFTER_MS)
-      if (this.#state !== 'running') break
+      if (this.#state === 'stopped') break
       isDone = await this.#write(this.#nextHealthyNode(), `${tagged}.${attempt}`)
       this.#world.onWaited(sinceMs)
     }
@@ -146,7 +151,7 @@ export class ConsistencyCheckWorkload {
     this.#writingCount++
     const outcome = await this.#world.client.set(node, { key, value, ttlMs: TTL_MS })
     this.#writingCount--
-    if (this.#state === 'stopped') return false
+    if (this.#state === 'cleaning' || this.#state === 'stopped') return outcome === 'acknowledged'
     const entry = { key, value, node, outcome, sentAtMs, isRetired: false }
     this.#verifier.recordWrite(entry)
     this.#unaudited.add(entry)
@@ -167,15 +172,24 @@ export class ConsistencyCheckWorkload {
       const due = this.#takeDue()
       const verifiedCount = due.length === 0 ? 0 : await this.#readAgain(due)
       const isDrained = this.#writingCount === 0 && this.#unaudited.size === 0
-      if (this.#state === 'finishing' && (isDrained || this.#world.nowMs() >= this.#finishByMs)) {
-        // Delete the check's leftover keys. A key is left over if its deletion failed, or if a write with an unknown
-        // outcome took effect only after the key was read back.
-        await this.#world.client.deletePrefix(this.#nextHealthyNode(), this.#prefix)
-        return this.abort()
-      }
+      if (this.#state === 'finishing' && (isDrained || this.#world.nowMs() >= this.#finishByMs)) return this.#cleanUp()
       if (verifiedCount < AUDIT_KEYS_MAX / 2)
         await this.#sleep(this.#state === 'running' ? AUDIT_EVERY_MS : RETRY_AFTER_MS)
     }
+  }
+
+  /**
+   * Deletes the leftover keys as soon as the cluster can, or gives up when they expire. A key is left over if it was
+   * not read back, its deletion failed, or a write with an unknown outcome took effect only afterwards.
+   */
+  async #cleanUp(): Promise<void> {
+    this.#endVerification('cleaning')
+    while (this.#state === 'cleaning' && this.#world.nowMs() < this.#finishByMs + TTL_MS) {
+      const isIdle = this.#writingCount + this.#retryingCount === 0
+      if (isIdle && (await this.#world.client.deletePrefix(this.#nextHealthyNode(), this.#prefix))) break
+      await this.#sleep(AUDIT_EVERY_MS)
+    }
+    this.abort()
   }
 
   /**

@@ -268,7 +268,8 @@ export class FaultLab {
   #startCheck(): KvErrorDetail | undefined {
     const { nowMs, after, newClient } = this.#world
     const state = this.#check?.report().state
-    if (state === 'finishing') return rejected('the last check is still deleting its keys; try again in a few seconds')
+    if (state === 'finishing' || state === 'cleaning')
+      return rejected('the last check is still deleting its keys; try again when all partitions take writes')
     if (state === 'running') return undefined
     const world = {
       nowMs,

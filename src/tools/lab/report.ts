@@ -56,9 +56,10 @@ export interface CheckCounts {
 
 export interface CheckReport extends CheckCounts {
   /**
-   * The state of the lab's consistency check. While `finishing`, it reads its last writes back and deletes its keys.
+   * The state of the lab's consistency check. While `finishing`, it reads its last writes back. While `cleaning`, its
+   * counts are final, and it waits until the cluster lets it delete its keys.
    */
-  readonly state: 'running' | 'finishing' | 'stopped'
+  readonly state: 'running' | 'finishing' | 'cleaning' | 'stopped'
   /** The prefix of all keys that the lab's consistency check writes. */
   readonly prefix: string
 }

@@ -133,6 +133,23 @@ suite('the check of the lab', ({ test }) => {
     expect.equal((await stage.finish()).violations, NONE)
   })
 
+  test('stopped during an outage, it measures that to its end, and then deletes its keys', async () => {
+    const stage = new CheckFixture()
+    const { read, write } = stage.cluster
+    await stage.clock.advance(1000)
+    Object.assign(stage.cluster, { read: () => undefined, write: () => 'unknown', mayDelete: false })
+    await stage.clock.advance(2000)
+    stage.check.finish()
+    await stage.clock.advance(30_000)
+    expect.equal([stage.check.report().state, stage.check.report().unverified], ['cleaning', 41])
+    Object.assign(stage.cluster, { read, write })
+    await stage.clock.advance(2000)
+    expect.ok(stage.longestMs > 31_900 && stage.longestMs <= 32_100, String(stage.longestMs))
+    expect.is(stage.check.report().state, 'cleaning')
+    stage.cluster.mayDelete = true
+    expect.equal([(await stage.finish()).unverified, stage.cluster.keys.size], [41, 0])
+  })
+
   test('does not count it as a pause that a node needs time after its repair', async () => {
     const stage = new CheckFixture()
     const { write } = stage.cluster

@@ -42,6 +42,7 @@ export class FakeCluster implements ClusterClient {
   readonly keys = new Map<string, string>()
   readonly writers = new Set<string>()
   isClosed = false
+  mayDelete = true
   write = (_node: string, key: string, value: string): WriteOutcome => {
     this.keys.set(key, value)
     return 'acknowledged'
@@ -67,11 +68,10 @@ export class FakeCluster implements ClusterClient {
     return Promise.resolve()
   }
 
-  deletePrefix(node: string, prefix: string): Promise<void> {
-    return this.deleteMany(
-      node,
-      [...this.keys.keys()].filter((key) => key.startsWith(prefix))
-    )
+  async deletePrefix(node: string, prefix: string): Promise<boolean> {
+    const keys = [...this.keys.keys()].filter((key) => key.startsWith(prefix))
+    if (this.mayDelete) await this.deleteMany(node, keys)
+    return this.mayDelete
   }
 
   close(): void {
