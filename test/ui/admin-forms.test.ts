@@ -1,7 +1,7 @@
 import { tokenRequest } from '../../src/ui/admin/token-request.ts'
 import { fromText } from '../../src/ui/keys/bytes.ts'
 import { allows } from '../../src/ui/keys/permissions.ts'
-import { formatDuration, parseSeconds } from '../../src/ui/parts/times.ts'
+import { formatInterval, parseSeconds } from '../../src/ui/parts/times.ts'
 import { Principal } from '../../src/server/access/index.ts'
 import { expect, suite } from '../harness.ts'
 
@@ -66,13 +66,12 @@ suite('permissions and times in the web UI', ({ test }) => {
       undefined,
       undefined
     ])
-    expect.equal([0, 1, 59_001, 3_599_000, 3_601_000, 90_000_000].map(formatDuration), [
-      '0 s',
-      '1 s',
-      '1 min',
-      '59 min 59 s',
-      '1 h',
-      '1 d 1 h'
+    expect.equal([500, 1500, 90_000, 3_601_000, 604_800_000].map(formatInterval), [
+      '0.5s',
+      '1.5s',
+      '1m30s',
+      '3601s',
+      '7d0h'
     ])
   })
 })

@@ -86,6 +86,12 @@ suite('the events that the web UI finds between two overviews', ({ test }) => {
       ['Split partition 1: there are now 5', 'Scaling from 4 to 8 partitions is done']
     ],
     ['new members', FOUR, { ...FOUR, members: healthy(6, 4).members }, ['node5 and node6 have joined']],
+    [
+      'no new member in one that this node had not heard from',
+      withMember(FOUR, 'node2', { health: 'unknown' }),
+      FOUR,
+      ['node2 is back']
+    ],
     ['a member that leaves', FOUR, withMember(FOUR, 'node4', { leaving: true }), ['node4 is leaving']],
     ['a member that is gone', FOUR, { ...FOUR, members: FOUR.members.slice(0, 3) }, ['node4 is no longer a member']],
     ['a revocation', FOUR, withMember(FOUR, 'node4', { revoked: true, health: 'dead' }), ['node4 is revoked']],

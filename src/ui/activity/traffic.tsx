@@ -1,5 +1,6 @@
 import type { JSX } from 'preact'
 import type { Json, Rates } from '../../health/index.ts'
+import { formatList } from '../../health/words.ts'
 import { live, useStore } from '../api/index.ts'
 import { formatCount, formatMs } from '../parts/index.ts'
 import { type ActivityWithHistory, POLL_MS, type Sample } from './use-activity.ts'
@@ -45,6 +46,7 @@ export function Traffic({
 }): JSX.Element {
   const hasContact = useStore(live).error === undefined
   const rates = hasContact && error === undefined ? data?.total : undefined
+  const missing = rates && data?.nodes.flatMap(({ name, rates }) => (rates === null ? name : []))
   const renderRow = (label: string, figures: readonly Figure[]): JSX.Element => (
     <section aria-label={label}>
       <dl class="activity-figures">
@@ -67,6 +69,7 @@ export function Traffic({
   return (
     <>
       {renderRow('Requests of clients', FIGURES)}
+      {!!missing?.length && <small class="muted">These figures lack the clients of {formatList(missing)}.</small>}
       {data?.total.crossPartition && renderRow('Transactions across partitions', CROSS_PARTITION_FIGURES)}
     </>
   )

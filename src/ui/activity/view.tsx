@@ -1,8 +1,9 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { ActiveKey, Activity, Json, Latency } from '../../health/index.ts'
-import { hashFor, live, useStore } from '../api/index.ts'
-import { fromJson, keyText } from '../keys/bytes.ts'
+import { hashFor, live, type TokenPermissions, useJson, useStore } from '../api/index.ts'
+import { fromJson, keyText, NO_BYTES } from '../keys/bytes.ts'
+import { allows } from '../keys/permissions.ts'
 import {
   Badge,
   Button,
@@ -30,7 +31,7 @@ export function ActivityView(): JSX.Element {
    */
   const [paused, setPaused] = useState<Report>()
   const [isLong, setIsLong] = useState(false)
-  const report = paused ?? activity.data
+  const report = paused ?? (hasContact && activity.error === undefined ? activity.data : undefined)
   return (
     <>
       {hasContact && <ErrorNotice error={activity.error} />}
@@ -61,9 +62,6 @@ export function ActivityView(): JSX.Element {
   )
 }
 
-const IDLE = 'No requests in this time.'
-const spanOf = ({ windowSeconds }: Report): string =>
-  `last ${windowSeconds < 120 ? pluralize(Math.round(windowSeconds), 'second') : pluralize(Math.round(windowSeconds / 60), 'minute')}`
 const remark = (text: string): JSX.Element => <small class="muted">{text}</small>
 const idOf = ({ db, key, keyEncoding }: Json<ActiveKey>): string => `${db} ${keyEncoding} ${key}`
 
@@ -71,7 +69,7 @@ function keyLink({ db, key, keyEncoding }: Json<ActiveKey>): JSX.Element {
   const text = keyText(fromJson(key, keyEncoding ?? undefined))
   return (
     <span class="activity-key">
-      <a class="mono" title={text} href={hashFor('keys', { db: String(db), key: text })}>
+      <a class="mono" href={hashFor('keys', { db: String(db), key: text })}>
         {text}
       </a>
       {db !== 0 && <Badge>db {db}</Badge>}
@@ -110,28 +108,45 @@ const PARTITION_COLUMNS: ReadonlyArray<Column<{ readonly partition: number }>> =
 function Rankings({ report, rowCount }: { readonly report: Report; readonly rowCount: number }): JSX.Element {
   const { hotKeys, slowKeys, hotPartitions, slowPartitions } = report
   const isPartitioned = useStore(live).overview?.partitions.length !== 1
+  const { data: permissions } = useJson<TokenPermissions>('/v1/rights', 30_000)
+  const seesAll = permissions?.db.length === 0 && allows(permissions, 'read', 0, { kind: 'prefix', bytes: NO_BYTES })
+  const span = `last ${pluralize(report.windowSeconds, 'second')}`
   const ranking = <Row,>(
-    [title, label, note = '']: readonly [string, string, string?],
+    [title, label, note = span]: readonly [string, string, string?],
     rows: readonly Row[],
     keyOf: (row: Row) => string | number,
     columns: ReadonlyArray<Column<Row>>
   ): JSX.Element => (
-    <Card title={title} actions={remark(spanOf(report) + note)}>
-      <Table label={label} rows={rows.slice(0, rowCount)} keyOf={keyOf} empty={IDLE} columns={columns} />
+    <Card title={title} actions={remark(note)}>
+      <Table
+        label={label}
+        rows={rows.slice(0, rowCount)}
+        keyOf={keyOf}
+        empty={seesAll || !title.endsWith('keys') ? 'No requests in this time.' : 'None that this token may see.'}
+        columns={columns}
+      />
     </Card>
   )
   return (
     <div class="columns activity-lists">
-      {ranking(['Hottest keys', 'Keys by requests', ', estimated from a sample'], hotKeys, idOf, [
+      {ranking(['Hottest keys', 'Keys by requests', `${span}, estimated from a sample`], hotKeys, idOf, [
         { title: 'Key', cell: keyLink },
         { title: 'Partition', cell: ({ partition }) => partition, isNumber: true },
         barColumn('Per second', hotKeys, (row) => row.perSecond)
       ])}
-      {ranking(['Slowest keys', 'Keys by their slowest request'], slowKeys, (row) => idOf(row) + row.kind + row.node, [
-        { title: 'Key', cell: keyLink },
-        { title: 'Request', cell: (row) => remark(`${row.kind} on ${row.node}, ${Math.round(row.agoSeconds)} s ago`) },
-        { title: 'Took', cell: ({ ms }) => formatMs(ms), isNumber: true }
-      ])}
+      {ranking(
+        ['Slowest keys', 'Keys by their slowest request', 'last 2 minutes'],
+        slowKeys,
+        (row) => idOf(row) + row.kind + row.node,
+        [
+          { title: 'Key', cell: keyLink },
+          {
+            title: 'Request',
+            cell: (row) => remark(`${row.kind} on ${row.node}, ${Math.round(row.agoSeconds)} s ago`)
+          },
+          { title: 'Took', cell: ({ ms }) => formatMs(ms), isNumber: true }
+        ]
+      )}
       {isPartitioned &&
         ranking(['Hottest partitions', 'Partitions by requests'], hotPartitions, ({ partition }) => partition, [
           ...PARTITION_COLUMNS,

@@ -184,7 +184,12 @@ function NewInvite({
           </p>
         </Notice>
       )}
-      <DurationField hint="Leave it empty for 10 minutes. The most is 30 days." value={expiry} onChange={setExpiry} />
+      <DurationField
+        hint="Leave it empty for 10 minutes. The most is 30 days."
+        dayCountMax={30}
+        value={expiry}
+        onChange={setExpiry}
+      />
     </FormDialog>
   )
 }

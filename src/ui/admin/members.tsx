@@ -30,6 +30,11 @@ export function Members(): JSX.Element {
     ...overview?.members.find(({ name }) => name === chosen.name),
     leaving: chosen.leaving
   }
+  const takers = overview?.members.filter(({ health, leaving, revoked }) => health === 'alive' && !leaving && !revoked)
+  const isIrreplaceable = overview?.partitions.some(({ master, slaves }) => {
+    const holders = [master, ...slaves]
+    return holders.includes(target?.name ?? '') && takers?.every(({ name }) => holders.includes(name))
+  })
   const end = (): void => {
     setChosen(undefined)
   }
@@ -83,15 +88,22 @@ export function Members(): JSX.Element {
           {target.health === 'alive' ? (
             <p>
               {target.replicas > 0 &&
+                !isIrreplaceable &&
                 `It hands its ${pluralize(target.replicas, 'replica')} over to other nodes first. Until then you can let it stay. `}
               A node that has left stops permanently.
             </p>
           ) : (
             <Notice tone="warning">
               <p>
-                {target.name} does not respond, so it counts as permanently lost. Its replicas are rebuilt from the
-                other members; if the configuration file places them, on a new node of the same name.
+                {target.name} does not respond, so it counts as permanently lost.{' '}
+                {!isIrreplaceable && 'Its replicas are rebuilt from the other members. '}
+                If the configuration file places its replicas, they wait for a new node of the same name.
               </p>
+            </Notice>
+          )}
+          {isIrreplaceable && (
+            <Notice tone="warning">
+              <p>No other node can take its replicas. Until you add one, its keys have one copy less.</p>
             </Notice>
           )}
           {target.self && (

@@ -1,10 +1,10 @@
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { Json, Overview } from '../../health/index.ts'
-import type { PlanReport, PlanStep } from '../../ports/index.ts'
+import type { PlanReport } from '../../ports/index.ts'
 import { live, requestJson, useAction, useJson, useStore } from '../api/index.ts'
 import { withCommands } from '../cluster/health-summary.tsx'
-import { RunningPlan } from '../cluster/plan.tsx'
+import { type NamedStep, nameSteps, RunningPlan } from '../cluster/plan.tsx'
 import {
   Button,
   Card,
@@ -24,8 +24,8 @@ const PARTITION_COUNTS = Array.from({ length: 11 }, (_, power) => 2 ** power)
 const SHOWN_STEP_COUNT_MAX = 100
 const KINDS = ['split', 'move', 'merge'] as const
 
-const COLUMNS: ReadonlyArray<Column<PlanStep>> = [
-  { title: 'Step', cell: ({ kind, partition }) => `${kind} partition ${partition}` },
+const COLUMNS: ReadonlyArray<Column<NamedStep>> = [
+  { title: 'Step', cell: ({ name }) => name },
   { title: 'Held by', cell: ({ from }) => from.join(', ') },
   { title: 'Then by', cell: ({ from, to }) => (from.join() === to.join() ? 'the same' : to.join(', ')) },
   { title: 'To transfer', cell: ({ bytes }) => (bytes === 0 ? '–' : formatBytes(bytes)), isNumber: true }
@@ -162,7 +162,7 @@ function ScaleForm({ now, onStarted }: { readonly now: number; readonly onStarte
         </Button>
       </form>
       <div role="status">{proposed !== undefined && <Summary plan={proposed} />}</div>
-      {proposed !== undefined && <Steps steps={proposed.left} />}
+      {proposed !== undefined && <Steps steps={nameSteps(proposed)} />}
       <ErrorNotice error={error} />
       {proposed !== undefined && (
         <div class="row end">
@@ -214,11 +214,11 @@ function Summary({
   )
 }
 
-function Steps({ steps }: { readonly steps: readonly PlanStep[] }): JSX.Element {
+function Steps({ steps }: { readonly steps: readonly NamedStep[] }): JSX.Element {
   const shown = steps.slice(0, SHOWN_STEP_COUNT_MAX)
   return (
     <div class="admin-steps">
-      <Table label="Steps of the dry run" columns={COLUMNS} rows={shown} keyOf={(step) => shown.indexOf(step)} />
+      <Table label="Steps of the dry run" columns={COLUMNS} rows={shown} keyOf={({ at }) => at} />
       {steps.length > shown.length && (
         <small class="muted">and {pluralize(steps.length - shown.length, 'more step')}</small>
       )}

@@ -194,6 +194,14 @@ function Patterns({
   )
 }
 
+const LABELS = {
+  name: 'Name',
+  write: 'May write and read',
+  read: 'May only read',
+  db: 'Databases',
+  ttl: 'Expires after'
+}
+
 function NewToken({
   isFirst,
   onMade,
@@ -223,7 +231,8 @@ function NewToken({
     </label>
   )
   const create = async (): Promise<void> => {
-    onMade(await requestJson<Made>('/v1/tokens', { method: 'POST', json: tokenRequest(form, parseSeconds(expiry)) }))
+    const json = tokenRequest(form, parseSeconds(expiry))
+    onMade(await requestJson<Made>('/v1/tokens', { method: 'POST', json, labels: LABELS }))
   }
   return (
     <FormDialog title="New token" action="Create" onSubmit={create} onClose={onClose}>
@@ -236,7 +245,7 @@ function NewToken({
         </Notice>
       )}
       <TextField
-        label="Name"
+        label={LABELS.name}
         hint='Letters, digits, ".", "_" and "-".'
         {...typed('name')}
         required
@@ -246,7 +255,7 @@ function NewToken({
       {!form.isAdmin && (
         <>
           <TextField
-            label="May write and read"
+            label={LABELS.write}
             hint="One in each line: a key, a prefix with * at its end, or * for all keys."
             {...typed('write')}
             class="admin-secret"
@@ -254,9 +263,9 @@ function NewToken({
             placeholder="session:*"
             required={form.read.trim() === ''}
           />
-          <TextField label="May only read" {...typed('read')} class="admin-secret" rows={2} />
+          <TextField label={LABELS.read} {...typed('read')} class="admin-secret" rows={2} />
           {checkbox('mayRunScripts', 'May run Lua scripts on these keys, as job queues do')}
-          <TextField label="Databases" hint="Such as 0, 1. Leave it empty for all." {...typed('databases')} />
+          <TextField label={LABELS.db} hint="Such as 0, 1. Leave it empty for all." {...typed('databases')} />
         </>
       )}
       <DurationField hint="Leave it empty for never." value={expiry} onChange={setExpiry} />

@@ -4,7 +4,7 @@ import { authError, token } from './session.ts'
 export class ApiError extends Error {
   readonly status: number
   readonly code: string
-  /** All fields of the node's `error` object, such as `outcome`. */
+  /** All fields of the response and of its `error` object, such as `outcome`. */
   readonly detail: Readonly<Record<string, unknown>>
 
   constructor(status: number, code: string, message: string, detail: Readonly<Record<string, unknown>> = {}) {
@@ -29,6 +29,8 @@ export interface RequestOptions {
   readonly waitMs?: number
   /** Marks a read-only `POST`, so that its error does not warn of an unknown outcome. */
   readonly isRead?: boolean
+  /** The labels that a form has for the request's fields. An error then names the label. */
+  readonly labels?: Readonly<Record<string, string>>
 }
 
 /**
@@ -46,10 +48,8 @@ let clusterId: string | null = null
  * @returns the response if its status is 2xx
  * @throws {ApiError} otherwise, also if `signal` has aborted
  */
-export async function request(
-  path: string,
-  { method = 'GET', query = {}, headers, body, json, signal, waitMs = 0, isRead = false }: RequestOptions = {}
-): Promise<Response> {
+export async function request(path: string, options: RequestOptions = {}): Promise<Response> {
+  const { method = 'GET', query = {}, headers, body, json, signal, waitMs = 0, isRead = false } = options
   const parameters = Object.entries(query)
     .flatMap(([name, value]) => (value === undefined ? [] : `${name}=${encodeURIComponent(value)}`))
     .join('&')
@@ -79,7 +79,7 @@ export async function request(
   }
   clusterId ??= response.headers.get('X-Cluster-Id')
   if (response.ok) return response
-  const error = await parseError(response)
+  const error = await parseError(response, options.labels)
   if (error.status === 401 && secret === token.value && headers?.['Authorization'] === undefined)
     authError.set(error.message)
   throw error
@@ -102,11 +102,13 @@ export const unreachable = (method: string): ApiError =>
         outcome: 'unknown'
       })
 
-async function parseError(response: Response): Promise<ApiError> {
+async function parseError(response: Response, labels: RequestOptions['labels']): Promise<ApiError> {
   const body = (await response.json().catch(() => undefined)) as { error?: Record<string, unknown> } | undefined
   const { code, message } = body?.error ?? {}
-  if (typeof code === 'string' && typeof message === 'string')
-    return new ApiError(response.status, code, message, body?.error)
+  if (typeof code === 'string' && typeof message === 'string') {
+    const labelled = message.replace(/^(\w+)\S*(?=: )/, (field, name: string) => labels?.[name] ?? field)
+    return new ApiError(response.status, code, labelled, { ...body, ...body?.error })
+  }
   return new ApiError(
     response.status,
     'unexpected',

@@ -21,7 +21,7 @@ export function storedText(area: 'sessionStorage' | 'localStorage', name: string
 /** The token that is sent with every request. It is forgotten when the tab closes. */
 export const token = storedText('sessionStorage', 'gokeydb.token')
 
-/** The error message of the node's 401 response. While it is set, the sign-in form replaces the current view. */
+/** The error message of the node's 401 response. While it is set, the sign-in form is shown. */
 export const authError = new ObservableValue<string | undefined>(undefined)
 
 /** Whether the sign-in dialog for switching to another token is open. */

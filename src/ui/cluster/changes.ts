@@ -10,6 +10,8 @@ type Member = Json<OverviewMember>
 export interface Change {
   readonly tone: 'info' | 'ok' | 'warning' | 'critical'
   readonly text: string
+  /** Who has become a master, if that is the change. */
+  readonly newMaster?: string
   /** The bucket ranges that the change affects, which are highlighted on the ring diagram. */
   readonly places: ReadonlyArray<Partition['buckets']>
 }
@@ -32,6 +34,12 @@ export function changesBetween(before: Seen, after: Seen): Change[] {
     ...(isBeginning ? [] : plan)
   ]
 }
+
+/** Whether an overview has none of the gaps of a node that is still getting in touch with the others. */
+export const isComplete = ({ members, partitions }: Seen): boolean =>
+  partitions.length > 0 &&
+  partitions.every(({ master }) => master !== null) &&
+  members.every(({ health }) => health !== 'unknown' && health !== 'suspect')
 
 export const isInProgress = (plan: Seen['plan'] | undefined): boolean =>
   plan?.state === 'running' || plan?.state === 'cancelling'
@@ -77,6 +85,7 @@ function detectMemberEvent(before: Member | undefined, after: Member | undefined
   // A change from `dead` or `left` to `suspect` is not reported. It happens during a normal restart, when gossip about
   // the restart arrives before the connection to the member is up.
   if (after.health === 'suspect' && (before?.health === 'dead' || before?.health === 'left')) return undefined
+  if (after.health === 'alive' && before?.health === 'unknown' && before.replicas > 0) return 'alive'
   if (after.health === 'alive' && (before === undefined || before.health === 'unknown')) return 'joined'
   if (after.health !== before?.health) return after.health
   return after.leaving === before.leaving ? undefined : after.leaving ? 'leaving' : 'staying'
@@ -152,7 +161,8 @@ function partitionChanges(before: Seen, after: Seen): Change[] {
           total
         )
       ),
-      places: group.map(({ is }) => is.buckets)
+      places: group.map(({ is }) => is.buckets),
+      ...(tone === 'ok' && { newMaster: node })
     }))
   }
   return [

@@ -23,8 +23,20 @@ const STEP_COUNT_MAX = 3
 const STAGES = { split: 'Split', move: 'Move', merge: 'Merge' } as const
 const STAGE_TONES = { waiting: 'info', running: 'warning', done: 'ok' } as const
 
-const COLUMNS: ReadonlyArray<Column<PlanStep>> = [
-  { title: 'Next steps', cell: ({ kind, partition }) => `${STAGES[kind]} partition ${partition}` },
+export type NamedStep = PlanStep & { readonly at: number; readonly name: string }
+
+/** Names the remaining steps. Each says of how many its partition is one, because splits and merges renumber them. */
+export function nameSteps({ left, partitions }: Json<PlanReport>): NamedStep[] {
+  let count = partitions.now
+  return left.map((step, at) => {
+    const name = `${STAGES[step.kind]} partition ${step.partition} of ${count}`
+    count += { split: 1, move: 0, merge: -1 }[step.kind]
+    return { ...step, at, name }
+  })
+}
+
+const COLUMNS: ReadonlyArray<Column<NamedStep>> = [
+  { title: 'Next steps', cell: ({ name }) => name },
   { title: 'Then held by', cell: ({ to }) => to.join(', ') },
   { title: 'To transfer', cell: ({ bytes }) => (bytes === 0 ? '–' : formatBytes(bytes)), isNumber: true }
 ]
@@ -85,18 +97,15 @@ export function RunningPlan({
   )
 }
 
-function Progress({
-  plan: { steps, bytes, stages, left, waitingFor, reason }
-}: {
-  readonly plan: Json<PlanReport>
-}): JSX.Element {
+function Progress({ plan }: { readonly plan: Json<PlanReport> }): JSX.Element {
+  const { steps, bytes, stages, left, waitingFor, reason } = plan
   // The overall progress is the mean of the progress in steps and in bytes, as in `gokeydb scale`. Neither is enough
   // alone: a split is a step that copies no bytes, and one move may copy most of the bytes.
   const shares = [steps, bytes].filter(({ total }) => total > 0).map(({ done, total }) => Math.min(1, done / total))
   const share = shares.reduce((sum, each) => sum + each / shares.length, 0)
   const deadlineMs = stages.find(({ state }) => state === 'running')?.deadlineMs ?? undefined
   const [isExpanded, setIsExpanded] = useState(false)
-  const next = (isExpanded ? left : left.slice(0, STEP_COUNT_MAX)).map((step, at) => ({ ...step, at }))
+  const next = nameSteps(plan).slice(0, isExpanded ? Infinity : STEP_COUNT_MAX)
   return (
     <>
       <progress aria-label="Progress of the plan" value={share} />
@@ -124,14 +133,7 @@ function Progress({
             ` The plan is cancelled in ${formatDuration(deadlineMs)} unless it can continue.`}
         </Notice>
       )}
-      {next.length > 0 && (
-        <Table<PlanStep & { at: number }>
-          label="Next steps of the plan"
-          columns={COLUMNS}
-          rows={next}
-          keyOf={({ at }) => at}
-        />
-      )}
+      {next.length > 0 && <Table label="Next steps of the plan" columns={COLUMNS} rows={next} keyOf={({ at }) => at} />}
       {left.length > STEP_COUNT_MAX && (
         <Button
           kind="quiet"

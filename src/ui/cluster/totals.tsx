@@ -1,8 +1,10 @@
 import type { JSX } from 'preact'
 import type { Json, Overview } from '../../health/index.ts'
 import type { SurveyedMember } from '../../ports/index.ts'
-import { useJson } from '../api/index.ts'
+import { type TokenPermissions, useJson } from '../api/index.ts'
+import { NO_BYTES } from '../keys/bytes.ts'
 import type { DatabaseSize } from '../keys/databases.tsx'
+import { allows } from '../keys/permissions.ts'
 import { formatBytes, formatCount, pluralize } from '../parts/index.ts'
 
 /** Each poll queries every partition or member, so the interval is long. */
@@ -10,22 +12,38 @@ const POLL_MS = 5000
 
 /** The number of keys, the free space on the fullest disk, and how many nodes may be lost. */
 export function Totals({ overview }: { readonly overview: Json<Overview> }): JSX.Element {
-  const { databases } = useJson<{ databases: DatabaseSize[] }>('/v1/databases', POLL_MS).data ?? {}
-  const { members = [] } = useJson<{ members: Array<Json<SurveyedMember>> }>('/v1/members?verbose', POLL_MS).data ?? {}
+  const { failureTolerance, partitions } = overview
+  const counts = useJson<{ databases: DatabaseSize[] }>('/v1/databases', POLL_MS)
+  const survey = useJson<{ members: Array<Json<SurveyedMember>> }>('/v1/members?verbose', POLL_MS)
+  const { data: permissions } = useJson<TokenPermissions>('/v1/rights', 30_000)
+  // The node counts only the databases of which the token may read every key.
+  const mayCount =
+    permissions && allows(permissions, 'read', permissions.db[0] ?? 0, { kind: 'prefix', bytes: NO_BYTES })
+  // Without a master, a count waits for its timeout before it fails.
+  const isCounted = counts.error === undefined && partitions.every(({ master }) => master !== null)
+  const databases = mayCount && isCounted ? counts.data?.databases : undefined
+  const members = (survey.error === undefined && survey.data?.members) || []
+  const isPartial = members.some(({ freeBytes }) => typeof freeBytes !== 'number')
   const [fullest] = members
     .flatMap(({ name, freeBytes }) => (typeof freeBytes === 'number' ? { name, freeBytes } : []))
     .sort((left, right) => left.freeBytes - right.freeBytes)
-  const { failureTolerance, partitions } = overview
   const figures = [
     {
       title: 'Keys',
       value: databases && formatCount(databases.reduce((sum, { keys }) => sum + keys, 0)),
-      remark: `in ${pluralize(partitions.length, 'partition')}`
+      remark:
+        mayCount === false
+          ? 'this token may not count them'
+          : !isCounted
+            ? 'cannot be counted now'
+            : permissions?.db.length
+              ? 'in the databases of this token'
+              : `in ${pluralize(partitions.length, 'partition')}`
     },
     {
       title: 'Least free disk space',
       value: fullest && formatBytes(fullest.freeBytes),
-      remark: fullest && `on ${fullest.name}`
+      remark: fullest && `on ${fullest.name}${isPartial ? ', of those that respond' : ''}`
     },
     {
       title: 'Nodes that may be lost',

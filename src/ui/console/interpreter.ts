@@ -7,7 +7,7 @@ import { requestJson } from '../api/index.ts'
 import { type Bytes, NO_BYTES, fromText, percentEncode, toArray } from '../keys/bytes.ts'
 import { DatabaseClient, type ReplyJson } from '../keys/database-client.ts'
 import { parseDatabase } from '../keys/databases.tsx'
-import { type KeyFilter, RUN_KEY_COUNT_MAX, type SearchPage } from '../keys/key-search.ts'
+import { ANY_KEY, type KeyFilter, RUN_KEY_COUNT_MAX, type SearchPage } from '../keys/key-search.ts'
 import { pluralize } from '../parts/index.ts'
 import { SHOWN_MAX, formatReply } from './replies.ts'
 
@@ -27,11 +27,17 @@ const HINTS: Readonly<Record<string, string>> = {
     "Use redis-cli, which connects to the node's HTTP port."
 }
 
-const ALL_KEYS: KeyFilter = { prefix: NO_BYTES, pattern: NO_BYTES, type: undefined, isReversed: false }
+const ALL_KEYS: KeyFilter = { prefix: NO_BYTES, pattern: ANY_KEY, type: undefined, isReversed: false }
 const SCAN_LIMIT = { default: 10, max: 10_000 }
 
 const toReply = (bytes: Bytes): ReplyJson => ({ base64: btoa(bytes) })
 const keysOf = ({ keys }: SearchPage): ReplyJson[] => keys.map(({ key }) => toReply(key))
+
+/** The reply to a `PING` or an `ECHO`, which the node does not take in a transaction. Undefined for other commands. */
+function echoOf([name = NO_BYTES, message, ...rest]: readonly Bytes[]): ReplyJson | undefined {
+  if (message === undefined) return /^ping$/i.test(name) ? 'PONG' : undefined
+  return /^(?:ping|echo)$/i.test(name) && rest.length === 0 ? toReply(message) : undefined
+}
 
 export class CommandInterpreter {
   db = 0
@@ -124,7 +130,9 @@ export class CommandInterpreter {
     this.#transaction = undefined
     if (name === 'DISCARD') return 'OK'
     if (isAborted) throw new Error('EXECABORT Transaction discarded because of previous errors.')
-    return formatReply(commands.length === 0 ? [] : await new DatabaseClient(db).send(commands))
+    const onKeys = commands.filter((words) => echoOf(words) === undefined)
+    const replies = onKeys.length === 0 ? [] : await new DatabaseClient(db).send(onKeys)
+    return formatReply(commands.map((words) => echoOf(words) ?? replies.shift() ?? null))
   }
 
   async #listKeys(pattern: Bytes): Promise<string> {

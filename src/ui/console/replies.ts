@@ -21,7 +21,7 @@ function* formatLines(reply: ReplyJson): Generator<string> {
   if (reply === null) yield '(nil)'
   else if (typeof reply === 'number') yield `(integer) ${reply}`
   // JSON does not tell a status from a string.
-  else if (reply === 'OK') yield reply
+  else if (reply === 'OK' || reply === 'PONG') yield reply
   else if (typeof reply === 'string') yield quote(fromText(reply.slice(0, SHOWN_MAX.characters)))
   else if ('base64' in reply) yield quote(fromJson(reply.base64, 'base64').slice(0, SHOWN_MAX.characters))
   else if ('error' in reply) yield `(error) ${reply.error}`

@@ -1,33 +1,23 @@
 import type { JSX } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { type ApiError, asApiError } from '../api/index.ts'
-import {
-  announce,
-  Button,
-  type Column,
-  Confirm,
-  Dialog,
-  ErrorNotice,
-  formatIfTimestamp,
-  PageButtons,
-  Table
-} from '../parts/index.ts'
+import { Button, type Column, Dialog, ErrorNotice, formatIfTimestamp, PageButtons, Table } from '../parts/index.ts'
 import { type Bytes, keyText, NO_BYTES, parseKey, slice } from './bytes.ts'
-import type { Command, Element, Elements, Kind, Reply } from './collections.ts'
+import type { Element, Elements, Kind, Reply } from './collections.ts'
 import { ConsumerGroups } from './consumer-groups.tsx'
 import type { DatabaseClient, Stored } from './database-client.ts'
-import { BytesField, unlessConflict, ValueForm } from './edit-key.tsx'
 import { coalesce } from './tasks.ts'
 import { ValueView } from './value.tsx'
-import { detectFormats } from './values.ts'
 
 const PAGE_ELEMENT_COUNT = 50
 /** The most characters, and the most fields of a stream entry, that a table cell shows. */
 const CELL_MAX = { characters: 160, fields: 100 } as const
 
-function shortText(bytes: Bytes): string {
+/** @param hasLines whether line breaks are shown as such, and not escaped */
+export function shortText(bytes: Bytes, hasLines = false): string {
   // Formats only as many bytes as the cell can show: a character has at most 4.
-  const text = keyText(slice(bytes, 0, 4 * (CELL_MAX.characters + 1)))
+  const escaped = keyText(slice(bytes, 0, 4 * (CELL_MAX.characters + 1)))
+  const text = hasLines ? escaped.replaceAll(/(?:\\x0d)?\\x0a/g, '\n') : escaped
   return text.length > CELL_MAX.characters ? `${text.slice(0, CELL_MAX.characters)}…` : text
 }
 
@@ -43,9 +33,10 @@ interface Props {
   readonly mayWrite: boolean
   /** The buttons that act on the key, not on an element. */
   readonly actions: JSX.Element
-  readonly refresh: () => Promise<void>
-  /** Called after an edit has removed the form or row that had the keyboard focus. */
-  readonly onEdited: () => void
+  /** Set while a form takes its place. It keeps its page meanwhile. */
+  readonly isHidden: boolean
+  /** Begins to edit or remove an element, or to add one. */
+  readonly onBegin: (what: 'element' | 'remove', element?: Element) => void
 }
 
 /**
@@ -58,21 +49,19 @@ interface Wanted {
   readonly found?: Bytes
 }
 
-/**
- * A loaded page of a collection's elements. `revision` is the revision that the key had before the elements were read.
- */
-type Loaded = Elements & { readonly wanted: Wanted; readonly count: number; readonly revision: number }
+/** A loaded page of a collection's elements. */
+type Loaded = Elements & { readonly wanted: Wanted; readonly count: number }
 
 const firstPage = (isReversed: boolean): Wanted => ({ places: ['0'], isReversed })
 
-async function load({ database, name, kind, stored: { revision } }: Props, wanted: Wanted): Promise<Loaded> {
+async function load({ database, name, kind }: Props, wanted: Wanted): Promise<Loaded> {
   const place = wanted.places.at(-1) ?? '0'
   for (let size = PAGE_ELEMENT_COUNT; ; size = Math.floor(size / 4)) {
     const [command, elementsOf] =
       wanted.found === undefined ? kind.page(name, place, size, wanted.isReversed) : kind.find(name, wanted.found)
     try {
       const [count, reply] = (await database.run([[kind.counter, name], command])) as [number, Reply]
-      return { ...elementsOf(reply, count), wanted, count, revision }
+      return { ...elementsOf(reply, count), wanted, count }
     } catch (thrown) {
       // Retries with a smaller page, because large elements can exceed the reply size limit.
       if (asApiError(thrown).code !== 'bad_request' || size < 4) throw thrown
@@ -106,53 +95,12 @@ function useElements(props: Props, wanted: Wanted): { loaded?: Loaded; error?: A
 }
 
 /** Shows one page of a collection. Only that page is read, so the collection may have any size. */
-export function CollectionView(props: Props): JSX.Element {
-  const { database, name, kind, mayWrite, actions, refresh, onEdited } = props
+export function CollectionView(props: Props): JSX.Element | null {
+  const { database, name, kind, mayWrite, isHidden, actions, onBegin } = props
   const [wanted, setWanted] = useState(firstPage(kind.isReversedByDefault === true))
   const { loaded, error } = useElements(props, wanted)
-  const [doing, setDoing] = useState<{ what: 'add' | 'edit' | 'remove'; element: Element; revision: number }>()
   const [fullValue, setFullValue] = useState<Bytes>()
-  const begin = (what: 'add' | 'edit' | 'remove', element: Element) => (): void => {
-    setDoing({ what, element, revision: loaded?.revision ?? 0 })
-  }
-  const end = (): void => {
-    setDoing(undefined)
-  }
-  const change = async (commands: Command[], done: string): Promise<void> => {
-    const revision = kind.isPositional === true && doing?.what !== 'add' ? doing?.revision : undefined
-    const replies = database.run(commands, { key: name, revision: revision ?? 'any' })
-    const isDone = await unlessConflict(replies)
-    await refresh()
-    if (!isDone)
-      throw new Error(
-        revision === undefined
-          ? 'The key is gone, so nothing was done.'
-          : 'The list was changed meanwhile, so this index may mean another element now. Nothing was done.'
-      )
-    if (doing?.what === 'add' && (await replies)[0] === 0)
-      throw new Error(`This ${kind.noun} exists already, and was left as it is.`)
-    announce(`${done} the ${kind.noun}.`)
-    end()
-    onEdited()
-  }
-  if (doing !== undefined && doing.what !== 'remove')
-    return (
-      <ElementForm
-        kind={kind}
-        element={doing.element}
-        isNew={doing.what === 'add'}
-        onSave={async (element) =>
-          doing.what === 'add'
-            ? change([kind.add(name, element)], 'Added')
-            : change(kind.change?.(name, doing.element, element) ?? [], 'Saved')
-        }
-        onCancel={() => {
-          end()
-          onEdited()
-        }}
-      />
-    )
-
+  if (isHidden) return null
   const [nameTitle, valueTitle] = kind.columns
   const cell = (bytes: Bytes): JSX.Element => <Cell bytes={bytes} onShow={setFullValue} />
   const columns: Array<Column<Element>> = [
@@ -165,11 +113,11 @@ export function CollectionView(props: Props): JSX.Element {
   const buttons = (element: Element): JSX.Element => (
     <div class="keys-element-actions">
       {kind.change !== undefined && (
-        <Button kind="quiet" onClick={begin('edit', element)}>
+        <Button kind="quiet" onClick={() => onBegin('element', element)}>
           Edit
         </Button>
       )}
-      <Button kind="quiet" onClick={begin('remove', element)}>
+      <Button kind="quiet" onClick={() => onBegin('remove', element)}>
         Remove
       </Button>
     </div>
@@ -201,7 +149,7 @@ export function CollectionView(props: Props): JSX.Element {
         {mayWrite && (
           <div class="row keys-actions">
             {actions}
-            <Button kind="primary" onClick={begin('add', { name: NO_BYTES, value: NO_BYTES })}>
+            <Button kind="primary" onClick={() => onBegin('element')}>
               Add
             </Button>
           </div>
@@ -221,19 +169,6 @@ export function CollectionView(props: Props): JSX.Element {
         </div>
       )}
       {props.stored.type === 'stream' && <ConsumerGroups database={database} name={name} />}
-      {doing?.what === 'remove' && (
-        <Confirm
-          title={`Remove this ${kind.noun}?`}
-          action="Remove"
-          onClose={end}
-          onConfirm={() => change(kind.remove(name, doing.element), 'Removed')}
-        >
-          <p>
-            <bdi class="mono">{shortText(kind.noun === 'member' ? doing.element.value : doing.element.name)}</bdi>{' '}
-            cannot be brought back.
-          </p>
-        </Confirm>
-      )}
       {fullValue !== undefined && <ValueDialog value={fullValue} onClose={() => setFullValue(undefined)} />}
     </>
   )
@@ -253,13 +188,15 @@ export function ValueDialog({ value, onClose }: { readonly value: Bytes; readonl
 /** The beginning of a value, and a button that calls `onShow` if there is more. */
 export function Cell({
   bytes,
+  hasLines,
   onShow
 }: {
   readonly bytes: Bytes
+  readonly hasLines?: boolean
   readonly onShow: (bytes: Bytes) => void
 }): JSX.Element {
   if (bytes === '') return <i class="muted">empty</i>
-  const text = shortText(bytes)
+  const text = shortText(bytes, hasLines)
   const date = formatIfTimestamp(text)
   return (
     <>
@@ -333,36 +270,5 @@ function Pager({ loaded, onTurn }: { readonly loaded: Loaded; readonly onTurn: (
       </small>
       <PageButtons cursors={places} next={next} onTurn={(turned) => onTurn({ ...wanted, places: turned })} />
     </div>
-  )
-}
-
-interface FormProps {
-  readonly kind: Kind
-  readonly element: Element
-  readonly isNew: boolean
-  readonly onSave: (element: Element) => Promise<void>
-  readonly onCancel: () => void
-}
-
-function ElementForm({ kind: { nameLabel, noun }, element, isNew, onSave, onCancel }: FormProps): JSX.Element {
-  const [text, setText] = useState(() => keyText(element.name))
-  const hasInput = nameLabel !== undefined && (isNew || nameLabel === 'Score')
-  const head = (
-    <>
-      <h3>
-        {isNew ? 'New' : 'Edit the'} {noun} {!hasInput && <bdi class="mono">{shortText(element.name)}</bdi>}
-      </h3>
-      {hasInput && <BytesField label={nameLabel} text={text} onChange={setText} />}
-    </>
-  )
-  return (
-    <ValueForm
-      value={element.value}
-      format={detectFormats(element.value)[0]}
-      head={() => head}
-      isBlocked={false}
-      onSave={(value) => onSave({ name: parseKey(text), value })}
-      onCancel={onCancel}
-    />
   )
 }

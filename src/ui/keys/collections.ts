@@ -51,12 +51,21 @@ export interface Kind {
   /** The command that adds an element. Its reply is 0 if the element already exists. */
   add(key: Bytes, element: Element): Command
   /**
-   * Returns the commands that replace the element `before` with `after`. The collection is never empty between them,
-   * because that would delete the key and so drop its expiry.
+   * Returns the commands that replace the element `before` with `after`. The first is the condition that `before` is
+   * still there. The collection is never empty between them, because that would delete the key and so drop its expiry.
    */
   change?(key: Bytes, before: Element, after: Element): Command[]
+  /** Returns the commands that remove an element if it is unchanged. Their last reply is then 1. */
   remove(key: Bytes, element: Element): Command[]
 }
+
+/** The condition that `command` on the key has this reply. If not, the node undoes the transaction. */
+export const expecting = (key: string, reply: string | number | null, ...command: string[]): Command => [
+  'EXPECT',
+  key,
+  ...(reply === null ? ['NIL'] : ['EQ', reply]),
+  ...command
+]
 
 const named = (name: Reply | string, value: Reply): Element => ({ name: String(name) as Bytes, value: value as Bytes })
 const pairs = (flat: Reply): Element[] =>
@@ -82,10 +91,7 @@ const toPage = (elements: Element[], count: number, placeOf: (next: Element) => 
 const entries = (reply: Reply): Element[] =>
   (reply as Array<[Bytes, Reply]>).map(([name, fields]) => ({ name, value: NO_BYTES, fields: pairs(fields) }))
 
-/**
- * Returns the score of a sorted set element, and throws if it is invalid. It is validated before it is sent, because
- * the commands after a failed `ZADD` would still run.
- */
+/** Returns the score of a sorted set element, and throws if it is invalid. */
 function scoreOf({ name }: Element): string {
   if (/^[+-]?inf$/.test(name)) return name
   if (name.trim() === '' || !Number.isFinite(Number(name))) throw new Error('A score is a number, inf or -inf.')
@@ -103,8 +109,8 @@ export const KINDS: Readonly<Record<CollectionType, Kind>> = {
     page: (key, place, count) => [['HSCAN', key, place, 'COUNT', count], scanParser(pairs)],
     find: (key, field) => [['HGET', key, field], (value) => ifFound(value !== null, named(field, value))],
     add: (key, { name, value }) => ['HSETNX', key, name, value],
-    change: (key, { name }, { value }) => [['HSET', key, name, value]],
-    remove: (key, { name }) => [['HDEL', key, name]]
+    change: (key, { name, value }, after) => [expecting(key, value, 'HGET', name), ['HSET', key, name, after.value]],
+    remove: (key, { name, value }) => [expecting(key, value, 'HGET', name), ['HDEL', key, name]]
   },
   list: {
     title: 'List',
@@ -127,11 +133,12 @@ export const KINDS: Readonly<Record<CollectionType, Kind>> = {
     },
     find: (key, index) => [['LINDEX', key, index], (value) => ifFound(value !== null, named(index, value))],
     add: (key, { value }) => ['RPUSH', key, value],
-    change: (key, { name }, { value }) => [['LSET', key, name, value]],
+    change: (key, { name, value }, after) => [expecting(key, value, 'LINDEX', name), ['LSET', key, name, after.value]],
     // Redis removes list elements only by value, so the element at this index is first set to a unique value.
-    remove: (key, { name }) => {
+    remove: (key, { name, value }) => {
       const mark = crypto.getRandomValues(new Uint32Array(4)).join('-')
       return [
+        expecting(key, value, 'LINDEX', name),
         ['LSET', key, name, mark],
         ['LREM', key, name.startsWith('-') ? -1 : 1, mark]
       ]
@@ -150,8 +157,10 @@ export const KINDS: Readonly<Record<CollectionType, Kind>> = {
     find: (key, member) => [['SISMEMBER', key, member], (count) => ifFound(count === 1, named('', member))],
     add: (key, { value }) => ['SADD', key, value],
     change: (key, before, { value }) => [
-      ['SADD', key, value],
-      ...(value === before.value ? [] : [['SREM', key, before.value]])
+      expecting(key, 1, 'SISMEMBER', before.value),
+      ...(value === before.value
+        ? []
+        : [expecting(key, 0, 'SISMEMBER', value), ['SADD', key, value], ['SREM', key, before.value]])
     ],
     remove: (key, { value }) => [['SREM', key, value]]
   },
@@ -176,10 +185,12 @@ export const KINDS: Readonly<Record<CollectionType, Kind>> = {
     find: (key, member) => [['ZSCORE', key, member], (score) => ifFound(score !== null, named(score, member))],
     add: (key, element) => ['ZADD', key, 'NX', scoreOf(element), element.value],
     change: (key, before, after) => [
+      expecting(key, before.name, 'ZSCORE', before.value),
+      ...(after.value === before.value ? [] : [expecting(key, null, 'ZSCORE', after.value)]),
       ['ZADD', key, scoreOf(after), after.value],
       ...(after.value === before.value ? [] : [['ZREM', key, before.value]])
     ],
-    remove: (key, { value }) => [['ZREM', key, value]]
+    remove: (key, { name, value }) => [expecting(key, name, 'ZSCORE', value), ['ZREM', key, value]]
   },
   stream: {
     title: 'Stream',

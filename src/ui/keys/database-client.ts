@@ -2,7 +2,7 @@
  * The requests of the views on data. Keys go in a query or in JSON, never in a path, from which browsers remove `.` and
  * `..`.
  */
-import { readEvents, requestJson } from '../api/index.ts'
+import { asApiError, readEvents, requestJson } from '../api/index.ts'
 import { type Bytes, fromJson, fromText, percentEncode } from './bytes.ts'
 import type { CollectionType, Command, Reply } from './collections.ts'
 import type { KeyFilter, SearchPage } from './key-search.ts'
@@ -52,16 +52,24 @@ const listed = ({ key, keyEncoding, type, revision, expiresAt }: KeyJson): Omit<
   expiresAt
 })
 const named = (key: Bytes): object => ({ key: btoa(key), keyEncoding: 'base64' })
-const checkOf = (key: Bytes, revision: number | 'any'): object => ({
-  ...named(key),
-  ...(revision === 'any' ? { present: true } : { revision })
-})
+
+/** The replies of a conditional write, or else the index of the `EXPECT` that has failed; -1 for the check of the key. */
+export type Written = { readonly replies: Reply[] } | { readonly replies?: undefined; readonly unexpected: number }
+
+/** Turns the error of a failed condition into a result, and rethrows any other. */
+function failedCondition(thrown: unknown): Written {
+  const { code, detail } = asApiError(thrown)
+  const { reply, operation } = detail as { reply?: string; operation: number }
+  if (code === 'condition_failed') return { unexpected: -1 }
+  if (reply?.startsWith('UNEXPECTED')) return { unexpected: operation }
+  throw reply === undefined ? thrown : new Error(reply.replace(/^[A-Z]+ /, ''))
+}
 
 /**
  * Decodes a Redis reply from its JSON form.
  * @throws the first error in the reply
  */
-export function decodeReply(json: ReplyJson): Reply {
+function decodeReply(json: ReplyJson): Reply {
   if (json === null || typeof json === 'number') return json
   if (typeof json === 'string') return fromText(json)
   if (Array.isArray(json)) return json.map(decodeReply)
@@ -69,10 +77,7 @@ export function decodeReply(json: ReplyJson): Reply {
   return fromJson(json.base64, 'base64')
 }
 
-/**
- * The HTTP client for one database. Failed requests throw an `ApiError`. A write that takes a revision fails with
- * `condition_failed` unless the key still has that revision; revision 0 requires that the key is absent.
- */
+/** The HTTP client for one database. Failed requests throw an `ApiError`. */
 export class DatabaseClient {
   readonly number: number
 
@@ -96,7 +101,7 @@ export class DatabaseClient {
     page: { limit: number; cursor: string | undefined },
     signal?: AbortSignal
   ): Promise<SearchPage> {
-    const path = `/v1/kv?db=${this.number}&values=false&prefix=${percentEncode(prefix)}&match=${percentEncode(pattern) || '*'}`
+    const path = `/v1/kv?db=${this.number}&values=false&prefix=${percentEncode(prefix)}&match=${percentEncode(pattern)}`
     const query = { ...page, type, reverse: isReversed }
     const { keys, cursor, scanned = 0 } = await requestJson<Page>(path, { query, ...(signal && { signal }) })
     return { keys: keys.map(listed), cursor, scannedCount: scanned }
@@ -119,43 +124,49 @@ export class DatabaseClient {
     return { value: fromJson(value, encoding), type, revision, expiresAt }
   }
 
-  /** Executes Redis commands atomically. For writes, `changed` names the key and its expected revision. */
-  async run(commands: readonly Command[], changed?: { key: Bytes; revision: number | 'any' }): Promise<Reply[]> {
-    const checks = changed && [checkOf(changed.key, changed.revision)]
-    return (await this.send(commands, { isRead: changed === undefined, checks })).map(decodeReply)
+  /** Executes Redis commands that only read, atomically. */
+  async run(commands: readonly Command[]): Promise<Reply[]> {
+    return (await this.send(commands, { isRead: true })).map(decodeReply)
   }
 
-  /** Like `run`, but returns the replies undecoded, including errors. */
+  /** Executes all commands or none. With `check`, only if that key exists, or only if it does not. */
+  write(commands: readonly Command[], check?: { key: Bytes; exists: boolean }): Promise<Written> {
+    const checks = check && [{ ...named(check.key), present: check.exists }]
+    return this.send(commands, { checks, rollback: true }).then(
+      (replies) => ({ replies: replies.map(decodeReply) }),
+      failedCondition
+    )
+  }
+
+  /** Executes Redis commands like a `MULTI`, and returns the replies undecoded, including errors. */
   async send(
     commands: readonly Command[],
-    { isRead = false, checks }: { isRead?: boolean; checks?: object[] | undefined } = {}
+    { isRead = false, ...more }: { isRead?: boolean; checks?: object[] | undefined; rollback?: true } = {}
   ): Promise<ReplyJson[]> {
     const { replies } = await requestJson<{ replies: ReplyJson[] }>('/v1/commands', {
       method: 'POST',
       isRead,
       json: {
         db: this.number,
-        checks,
+        ...more,
         commands: commands.map(([name, ...args]) => [name, ...args.map((arg) => ({ base64: btoa(String(arg)) }))])
       }
     })
     return replies
   }
 
-  /** Sets the key's value, if the key still has this `revision`. Without `ttlSeconds`, the key keeps its expiry. */
-  set(key: Bytes, revision: number, value: Bytes, ttlSeconds: number | undefined): Promise<void> {
-    return this.#change(key, revision, { op: 'set', value: btoa(value), encoding: 'base64', ttl: ttlSeconds ?? 'keep' })
-  }
-
   /**
-   * Makes the key expire after `ttlSeconds`, or never if that is undefined. Fails if the key has another `revision`.
+   * Sets the key's value if the key is still as `seen`, and resolves to whether it was. Without `ttlSeconds`, the key
+   * keeps whatever expiry it has.
    */
-  setExpiry(key: Bytes, revision: number | 'any', ttlSeconds: number | undefined): Promise<void> {
-    return this.#change(key, revision, ttlSeconds === undefined ? { op: 'persist' } : { op: 'expire', ttl: ttlSeconds })
+  set(key: Bytes, seen: Stored | undefined, value: Bytes, ttlSeconds: number | undefined): Promise<boolean> {
+    const check = { revision: seen?.revision ?? 0, ...(ttlSeconds && { expiresAt: seen?.expiresAt ?? null }) }
+    return this.#change(key, check, { op: 'set', value: btoa(value), encoding: 'base64', ttl: ttlSeconds ?? 'keep' })
   }
 
-  delete(key: Bytes, revision: number | 'any'): Promise<void> {
-    return this.#change(key, revision, { op: 'delete' })
+  /** Deletes the key if it exists, and has `revision` if that is given. Resolves to whether it did. */
+  delete(key: Bytes, revision: number | undefined): Promise<boolean> {
+    return this.#change(key, revision === undefined ? { present: true } : { revision }, { op: 'delete' })
   }
 
   /** Counts keys by listing them, and reports the count after each page. */
@@ -199,10 +210,15 @@ export class DatabaseClient {
       })
   }
 
-  async #change(key: Bytes, revision: number | 'any', operation: object): Promise<void> {
-    await requestJson('/v1/batch', {
-      method: 'POST',
-      json: { db: this.number, checks: [checkOf(key, revision)], operations: [{ ...named(key), ...operation }] }
-    })
+  #change(key: Bytes, check: object, operation: object): Promise<boolean> {
+    const json = {
+      db: this.number,
+      checks: [{ ...named(key), ...check }],
+      operations: [{ ...named(key), ...operation }]
+    }
+    return requestJson('/v1/batch', { method: 'POST', json }).then(
+      () => true,
+      (thrown: unknown) => failedCondition(thrown).replies !== undefined
+    )
   }
 }

@@ -40,8 +40,8 @@ export const withPermissions = (Content: FunctionComponent<{ permissions: TokenP
 
 /** Polls the databases that have keys, and of which the token may read all. */
 export function useDatabases(isPaused = false): { databases: readonly DatabaseSize[]; reload: () => void } {
-  const { data, reload } = useJson<{ databases: DatabaseSize[] }>('/v1/databases', isPaused ? Infinity : POLL_MS)
-  return { databases: data?.databases ?? [], reload }
+  const { data, error, reload } = useJson<{ databases: DatabaseSize[] }>('/v1/databases', isPaused ? Infinity : POLL_MS)
+  return { databases: (error === undefined && data?.databases) || [], reload }
 }
 
 /** A sentence that names the other databases with keys. Empty if there are none. */

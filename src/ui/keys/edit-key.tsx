@@ -1,10 +1,14 @@
-/** The forms that create a key and edit its value. Both write only if the key is still as the user has seen it. */
+/** The forms that create a key, and change its value, its expiry and its existence. */
 import type { ComponentChildren, JSX } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { asApiError, useAction } from '../api/index.ts'
+import { mayLeave, useAction, useClusterTime, useUnsaved } from '../api/index.ts'
 import {
   Button,
   DurationField,
+  FormDialog,
+  formatDate,
+  formatDuration,
+  formatInterval,
   Notice,
   ErrorNotice,
   announce,
@@ -13,67 +17,56 @@ import {
   SelectField
 } from '../parts/index.ts'
 import { type Bytes, KEY_BYTES_MAX, NO_BYTES, keyText, parseKey } from './bytes.ts'
-import { type CollectionType, KINDS, KIND_TITLES } from './collections.ts'
-import type { DatabaseClient, Stored } from './database-client.ts'
-import { mayLeave, useUnsaved } from './unsaved.ts'
+import { type CollectionType, type Command, expecting, KINDS, KIND_TITLES } from './collections.ts'
+import type { DatabaseClient } from './database-client.ts'
+import { type EditProps, type Seen, type Subject, useEdit } from './edit.tsx'
 import { ValueEditor, contentOf, readContent } from './value-editor.tsx'
 import { ValueView } from './value.tsx'
 import type { Format } from './values.ts'
 
-/**
- * Awaits a conditional write. Resolves to true if it succeeded, and to false if the key no longer had the expected
- * revision. Other errors are rethrown.
- */
-export const unlessConflict = (change: Promise<unknown>): Promise<boolean> =>
-  change.then(
-    () => true,
-    (thrown: unknown) => {
-      if (asApiError(thrown).code === 'condition_failed') return false
-      throw thrown
-    }
-  )
+const expiring = (key: Bytes, seconds: number): Command => ['PEXPIRE', key, Math.ceil(1000 * seconds)]
 
 interface FormProps {
   readonly value: Bytes
   readonly format: Format
-  /** The hint of the expiry field. If absent, the form has no such field. */
-  readonly expiryHint?: string
-  /** Renders the part of the form above the value editor. */
-  readonly head: (isSaving: boolean) => ComponentChildren
-  readonly isBlocked: boolean
-  readonly onSave: (value: Bytes, ttlSeconds: number | undefined) => Promise<void>
+  /** The fields above the value editor, and those below it. */
+  readonly children?: ComponentChildren
+  readonly foot?: ComponentChildren
+  readonly conflict?: JSX.Element | undefined
+  readonly onSave: (value: Bytes) => Promise<void>
   readonly onCancel: () => void
 }
 
-export function ValueForm({ value, format, expiryHint, head, isBlocked, onSave, onCancel }: FormProps): JSX.Element {
-  const [original] = useState(value)
+export function ValueForm({ value, format, children, foot, conflict, onSave, onCancel }: FormProps): JSX.Element {
   const [content, setContent] = useState(() => contentOf(value, format))
-  const [expiry, setExpiry] = useState('')
+  const [hasOtherInput, setHasOtherInput] = useState(false)
   const read = useMemo(() => readContent(content), [content])
   const { isBusy, error, run } = useAction()
   const form = useRef<HTMLFormElement>(null)
   useLayoutEffect(() => {
     form.current?.querySelector<HTMLElement>('.field > :is(input, textarea)')?.focus()
   }, [])
-  useUnsaved(read.value !== original)
+  useUnsaved(read.value !== value || hasOtherInput)
   const submit = (event: Event): void => {
     event.preventDefault()
     const { value, error } = read
     if (value === undefined || error !== undefined) form.current?.querySelector('textarea')?.focus()
-    else if (!isBlocked) run(() => onSave(value, parseSeconds(expiry)))
+    else if (conflict === undefined) run(() => onSave(value))
   }
   return (
     <form
       ref={form}
       class="stack keys-form"
       onSubmit={submit}
+      onInput={({ target }) => setHasOtherInput(hasOtherInput || (target as HTMLInputElement).type === 'text')}
       onKeyDown={(event) => {
         if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) form.current?.requestSubmit()
       }}
     >
-      {head(isBusy)}
+      {conflict}
+      {children}
       <ValueEditor content={content} read={read} onChange={setContent} />
-      {expiryHint !== undefined && <DurationField hint={expiryHint} value={expiry} onChange={setExpiry} />}
+      {foot}
       <ErrorNotice error={error} />
       <div class="row end">
         <Button
@@ -83,7 +76,7 @@ export function ValueForm({ value, format, expiryHint, head, isBlocked, onSave, 
         >
           Cancel
         </Button>
-        <Button kind="primary" type="submit" isBusy={isBusy || isBlocked}>
+        <Button kind="primary" type="submit" isBusy={isBusy || conflict !== undefined}>
           Save
         </Button>
       </div>
@@ -103,69 +96,110 @@ export function BytesField({ label, text, onChange }: BytesProps): JSX.Element {
   return <TextField label={label} hint={hint} class="mono" required value={text} onChange={onChange} />
 }
 
-interface EditProps {
-  readonly database: DatabaseClient
-  readonly name: Bytes
-  /** The state of the key when the edit began. `stored` is its current state. */
-  readonly began: Stored
-  readonly stored: Stored | undefined
-  readonly format: Format
-  readonly refresh: () => Promise<void>
-  readonly onEnd: () => void
+const EXPIRY: Subject = {
+  noun: 'expiry',
+  identify: ({ stored }) => stored && (stored.expiresAt ?? -1),
+  show: ({ expiresAt }) => (
+    <p>{expiresAt === undefined ? 'It never expires.' : `It expires at ${formatDate(expiresAt)}.`}</p>
+  )
 }
 
-export function EditKey({ database, name, began, stored, format, refresh, onEnd }: EditProps): JSX.Element {
-  const [revision, setRevision] = useState(began.revision)
-  const isConflict = (stored?.revision ?? 0) !== revision
-  const save = async (value: Bytes, ttlSeconds: number | undefined): Promise<void> => {
-    const isSaved = await unlessConflict(database.set(name, revision, value, ttlSeconds))
-    await refresh()
-    announce(isSaved ? `Saved ${keyText(name)}.` : 'Not saved: the key was changed meanwhile.')
-    if (isSaved) onEnd()
+export function EditValue(props: EditProps & { readonly format: Format }): JSX.Element {
+  const { database, open, began, format, onEnd } = props
+  const [expiry, setExpiry] = useState('')
+  const seconds = parseSeconds(expiry)
+  const subject: Subject = {
+    noun: 'key',
+    identify: ({ stored }) => stored && `${stored.revision} ${seconds && stored.expiresAt}`,
+    show: (stored) => (
+      <>
+        {stored.type === undefined ? (
+          <ValueView value={stored.value} label="Stored value" />
+        ) : (
+          <p>It is a {KINDS[stored.type].title.toLowerCase()} now.</p>
+        )}
+        {EXPIRY.show?.(stored, undefined)}
+      </>
+    )
   }
-  const keepMine = (event: MouseEvent): void => {
-    setRevision(stored?.revision ?? 0)
-    ;(event.target as Element).closest('form')?.querySelector<HTMLElement>('[type=submit]')?.focus()
-  }
-  const conflict = (
-    <>
-      <Notice tone="critical">
-        <p>
-          {stored === undefined ? 'The key was deleted or has expired' : 'The key was changed'} while you were editing
-          it. Your edit is not saved.
-        </p>
-        <div class="row">
-          <Button onClick={onEnd}>Discard my edit</Button>
-          <Button onClick={keepMine}>
-            {stored === undefined ? 'Keep my edit as a new key' : 'Keep my edit in its place'}
-          </Button>
-        </div>
-      </Notice>
-      {stored?.type !== undefined && <p>It is a {KINDS[stored.type].title.toLowerCase()} now.</p>}
-      {stored !== undefined && stored.type === undefined && (
-        <details class="keys-theirs">
-          <summary>What is stored now</summary>
-          <div class="stack">
-            <ValueView value={stored.value} label="Stored value" />
-          </div>
-        </details>
-      )}
-    </>
-  )
-  const expiryHint =
-    stored?.expiresAt === undefined ? 'Leave it empty for never.' : 'Leave it empty to keep the present expiry.'
-  // The notice that someone else has changed the key is hidden while saving, because the watch on the key may already
-  // report the user's own change.
+  const { conflict, commit } = useEdit(props, subject, true)
+  const hint = `Leave it empty ${open.state.value.stored?.expiresAt === undefined ? 'for never' : 'to keep the present expiry'}.`
   return (
     <ValueForm
-      value={began.value}
+      value={began.stored!.value}
       format={format}
-      expiryHint={expiryHint}
-      head={(isSaving) => isConflict && !isSaving && conflict}
-      isBlocked={isConflict}
-      onSave={save}
-      onCancel={onEnd}
+      foot={<DurationField hint={hint} value={expiry} onChange={setExpiry} />}
+      conflict={conflict}
+      onSave={(value) =>
+        commit(({ stored }) => database.set(open.key, stored, value, seconds), `Saved ${keyText(open.key)}.`)
+      }
+      onCancel={() => onEnd(false)}
     />
+  )
+}
+
+export function EditExpiry(props: EditProps): JSX.Element {
+  const {
+    database,
+    open: { key },
+    began,
+    onEnd
+  } = props
+  const { conflict, commit } = useEdit(props, EXPIRY)
+  const [nowMs] = useState(useClusterTime())
+  const expiresAt = began.stored?.expiresAt
+  const present = expiresAt === undefined ? '' : formatDuration(Math.max(1000, expiresAt - nowMs))
+  const [typed, setTyped] = useState<string>()
+  useUnsaved(typed !== undefined)
+  const text = typed ?? present
+  const seconds = parseSeconds(text)
+  const write = async (seen: Seen): Promise<boolean> => {
+    const change = seconds === undefined ? ['PERSIST', key] : expiring(key, seconds)
+    return (await database.write([expecting(key, EXPIRY.identify(seen)!, 'PEXPIRETIME'), change])).replies !== undefined
+  }
+  const done = `${keyText(key)} ${seconds === undefined ? 'does not expire' : `expires in ${formatInterval(1000 * seconds)}`}.`
+  return (
+    <FormDialog
+      title="When shall this key expire?"
+      action={typed === undefined ? 'Keep the expiry' : text.trim() === '' ? 'Never expire' : 'Set the expiry'}
+      conflict={conflict}
+      onClose={() => onEnd(false)}
+      // The time that is shown at first is rounded, and so is not written back.
+      onSubmit={async () => (typed === undefined ? onEnd(false) : commit(write, done))}
+    >
+      <DurationField hint="Leave it empty for never." value={text} onChange={setTyped} />
+    </FormDialog>
+  )
+}
+
+export function DeleteKey(props: EditProps): JSX.Element {
+  const {
+    database,
+    open: { key },
+    began,
+    onEnd
+  } = props
+  // Asks once, because a key that changes constantly could otherwise never be deleted.
+  const { conflict, commit } = useEdit(props, {
+    noun: 'key',
+    identify: ({ stored }) => stored?.revision,
+    asksOnce: true
+  })
+  const write = ({ stored }: Seen): Promise<boolean> =>
+    database.delete(key, stored?.revision === began.stored?.revision ? stored?.revision : undefined)
+  return (
+    <FormDialog
+      title="Delete this key?"
+      action="Delete"
+      kind="danger"
+      conflict={conflict}
+      onClose={() => onEnd(false)}
+      onSubmit={() => commit(write, `Deleted ${keyText(key)}.`)}
+    >
+      <p>
+        <bdi class="mono">{keyText(key)}</bdi> and its value cannot be brought back.
+      </p>
+    </FormDialog>
   )
 }
 
@@ -184,24 +218,31 @@ export function NewKey({ database, prefix, mayWrite, onSaved, onOpen, onCancel }
   const [rejected, setRejected] = useState<{ key: Bytes; why: string; exists?: boolean }>()
   const [type, setType] = useState<CollectionType | 'string'>('string')
   const [name, setName] = useState('')
+  const [expiry, setExpiry] = useState('')
   const key = parseKey(text)
   const kind = type === 'string' ? undefined : KINDS[type]
-  const create = (value: Bytes, ttlSeconds: number | undefined): Promise<unknown> => {
-    if (kind === undefined) return database.set(key, 0, value, ttlSeconds)
-    const expiry = ttlSeconds === undefined ? [] : [['PEXPIRE', key, Math.ceil(1000 * ttlSeconds)]]
-    return database.run([kind.add(key, { name: parseKey(name), value }), ...expiry], { key, revision: 0 })
+  const create = async (value: Bytes, seconds = parseSeconds(expiry)): Promise<boolean> => {
+    if (kind === undefined) return database.set(key, undefined, value, seconds)
+    const commands = [kind.add(key, { name: parseKey(name), value }), ...(seconds ? [expiring(key, seconds)] : [])]
+    return (await database.write(commands, { key, exists: false })).replies !== undefined
   }
-  const save = async (value: Bytes, ttlSeconds: number | undefined): Promise<void> => {
+  const save = async (value: Bytes): Promise<void> => {
     if (key.length > KEY_BYTES_MAX)
       return setRejected({ key, why: `This key has ${key.length} bytes, and a key can have at most ${KEY_BYTES_MAX}.` })
     if (!mayWrite(key)) return setRejected({ key, why: 'Your token may not write this key.' })
-    const isSaved = (await database.read(key)) === undefined && (await unlessConflict(create(value, ttlSeconds)))
-    if (!isSaved) return setRejected({ key, why: 'This key exists already, and was left as it is.', exists: true })
+    if (!(await create(value)))
+      return setRejected({ key, why: 'This key exists already, and was left as it is.', exists: true })
     announce(`Saved ${keyText(key)}.`)
     onSaved(key)
   }
-  const head = (
-    <>
+  return (
+    <ValueForm
+      value={NO_BYTES}
+      format="text"
+      foot={<DurationField hint="Leave it empty for never." value={expiry} onChange={setExpiry} />}
+      onSave={save}
+      onCancel={onCancel}
+    >
       <BytesField label="Key" text={text} onChange={setText} />
       <SelectField
         label="Type"
@@ -225,17 +266,6 @@ export function NewKey({ database, prefix, mayWrite, onSaved, onOpen, onCancel }
           )}
         </Notice>
       )}
-    </>
-  )
-  return (
-    <ValueForm
-      value={NO_BYTES}
-      format="text"
-      expiryHint="Leave it empty for never."
-      head={() => head}
-      isBlocked={false}
-      onSave={save}
-      onCancel={onCancel}
-    />
+    </ValueForm>
   )
 }

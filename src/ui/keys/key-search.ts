@@ -5,7 +5,7 @@ import { type ListedKey, PAGE_ENTRY_COUNT, type Row, rowId } from './key-tree.ts
 
 export interface KeyFilter {
   readonly prefix: Bytes
-  /** A glob pattern for the entire key. Empty for any key. */
+  /** A glob pattern for the entire key. In the form, it is empty for any key. */
   readonly pattern: Bytes
   /** A type as Redis names it. Undefined for any. */
   readonly type: string | undefined
@@ -27,6 +27,7 @@ interface Searchable {
   ): Promise<SearchPage>
 }
 
+export const ANY_KEY = '*' as Bytes
 /** A search pauses after examining this many keys, so that a mistyped pattern does not read a whole large database. */
 export const RUN_KEY_COUNT_MAX = 250_000
 /** The keys that one request examines. The first is small, because most keys may match. */
@@ -56,6 +57,13 @@ export class KeySearch {
   get progress(): { state: 'running' | 'paused' | 'full' | 'complete'; scannedCount: number; foundCount: number } {
     const state = this.#isComplete ? 'complete' : this.#hasNextPage ? 'full' : this.#running ? 'running' : 'paused'
     return { state, scannedCount: this.#scannedCount, foundCount: this.#found.length }
+  }
+
+  /** The prefix of the keys that are examined. The node extends the filter's by the pattern's literal beginning. */
+  get scannedPrefix(): Bytes {
+    const { prefix, pattern } = this.#filter
+    const literal = /^(?:[^*?[\\]|\\.)*/s.exec(pattern)![0].replace(/\\(.)/gs, '$1') as Bytes
+    return literal.startsWith(prefix) ? literal : prefix
   }
 
   get #hasNextPage(): boolean {

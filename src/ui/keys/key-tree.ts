@@ -67,7 +67,7 @@ const PROBE_COUNT_MAX = 4
 class Folder {
   readonly prefix: Bytes
   readonly isReversed: boolean
-  /** The start positions of all pages up to and including the current one. */
+  /** The start positions of the pages up to and including the current one. `reveal` skips pages. */
   readonly starts: Bytes[]
   entries: Entry[] = []
   /** Where the next page begins. Undefined on the last page. */
@@ -187,16 +187,18 @@ export class KeyTree {
       if (!this.#isStopped && this.#folderAt(folder.prefix) === folder) await this.#read(folder)
   })
 
-  /**
-   * Opens the nested folders that contain this key, stopping at the first folder that is not on its parent's current
-   * page.
-   */
+  /** Opens the nested folders that contain this key, each at a page that has it. */
   async reveal(key: Bytes): Promise<void> {
     for (
       let folder: Folder | undefined = this.#root;
-      folder !== undefined && key.startsWith(folder.prefix) && !this.#isStopped;
+      folder !== undefined && key.startsWith(folder.prefix) && !folder.isLoading && !this.#isStopped;
     ) {
       const entry = this.#entryOf(folder, { key, revision: 0 })
+      if (!folder.has(entry.key)) {
+        const end = (entry.isFolder ? afterPrefix(entry.key) : after(key)) ?? ABOVE_ALL_KEYS
+        folder.starts.splice(1, Infinity, folder.isReversed ? end : entry.key)
+        await this.turn(folder.prefix, 'same')
+      }
       if (!entry.isFolder || !folder.lists(entry.key)) return
       await this.open(entry.key)
       folder = this.#open.get(entry.key)

@@ -1,25 +1,13 @@
 import type { JSX, ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { useClusterTime, useStore } from '../api/index.ts'
-import {
-  announce,
-  Badge,
-  Button,
-  Confirm,
-  download,
-  DurationField,
-  formatBytes,
-  formatDate,
-  formatDuration,
-  FormDialog,
-  parseSeconds,
-  ErrorNotice
-} from '../parts/index.ts'
-import { type Bytes, keyText, toArray } from './bytes.ts'
+import { Badge, Button, download, formatBytes, formatDate, formatDuration, ErrorNotice } from '../parts/index.ts'
+import { type Bytes, toArray } from './bytes.ts'
 import { CollectionView } from './collection.tsx'
-import { KINDS } from './collections.ts'
+import { type Element, KINDS } from './collections.ts'
 import type { DatabaseClient, Stored } from './database-client.ts'
-import { EditKey, unlessConflict } from './edit-key.tsx'
+import { EditElement, RemoveElement } from './edit-element.tsx'
+import { DeleteKey, EditExpiry, EditValue } from './edit-key.tsx'
 import type { OpenKey } from './use-keys.ts'
 import { ValueView } from './value.tsx'
 import type { Format } from './values.ts'
@@ -34,89 +22,51 @@ interface Props {
   readonly onEdited: () => void
 }
 
-/**
- * Displays a key with buttons to change it. A change is conditional on the revision shown when its button was clicked.
- */
+const EDITORS = { value: EditValue, element: EditElement, remove: RemoveElement, expiry: EditExpiry, delete: DeleteKey }
+
+interface Doing {
+  readonly what: keyof typeof EDITORS
+  readonly began: { readonly stored: Stored; readonly element: Element | undefined }
+  readonly format: Format
+}
+
+/** Displays a key with buttons to change it. An editor stays open whatever becomes of the key. */
 export function OpenKeyView({ database, open, mayWrite, refresh, onDeleted, onEdited }: Props): JSX.Element {
   const { isRead, stored, error } = useStore(open.state)
-  const [doing, setDoing] = useState<{
-    kind: 'edit' | 'expiry' | 'delete'
-    began: Stored
-    format: Format
-    isOutdated?: true
-  }>()
-  const name = keyText(open.key)
-  const end = (): void => {
+  const [doing, setDoing] = useState<Doing>()
+  const begin = (what: Doing['what'], element?: Element, format: Format = 'text'): void =>
+    setDoing(stored && { what, began: { stored, element }, format })
+  const isForm = doing?.what === 'value' || doing?.what === 'element'
+  const onEnd = (isWritten: boolean): void => {
     setDoing(undefined)
+    if (isWritten && doing?.what === 'delete') onDeleted()
+    else if (isForm || (isWritten && doing?.what === 'remove')) onEdited()
   }
-  // After a conflict, the user's second attempt skips the revision check, because a key that changes constantly would
-  // never pass it.
-  const anyway = doing?.isOutdated === true ? ' anyway' : ''
-  const change = async (send: (revision: number | 'any') => Promise<void>, done: string): Promise<void> => {
-    const isDone = await unlessConflict(send(anyway === '' ? (doing?.began.revision ?? 0) : 'any'))
-    await refresh()
-    if (isDone) return announce(done)
-    setDoing((before) => before && { ...before, isOutdated: true })
-    throw new Error(
-      open.state.value.stored === undefined
-        ? 'The key is gone already.'
-        : 'The key was changed meanwhile, so nothing was done.'
-    )
-  }
-  const expire = (seconds: number | undefined): Promise<void> =>
-    change(
-      (revision) => database.setExpiry(open.key, revision, seconds),
-      `${name} ${seconds === undefined ? 'does not expire' : `expires in ${formatDuration(1000 * seconds)}`}.`
-    )
-  const keyActions = (began: Stored, format: Format): JSX.Element => (
+  const keyActions = (
     <>
-      <Button onClick={() => setDoing({ kind: 'expiry', began, format })}>Expiry</Button>
-      <Button onClick={() => setDoing({ kind: 'delete', began, format })}>Delete</Button>
+      <Button onClick={() => begin('expiry')}>Expiry</Button>
+      <Button onClick={() => begin('delete')}>Delete</Button>
     </>
   )
-  const actions =
-    (began: Stored) =>
-    (format: Format): JSX.Element => (
-      <div class="row keys-actions">
-        <Button
-          kind="quiet"
-          onClick={() => {
-            downloadValue(open.key, began.value)
-          }}
-        >
-          Download
+  const actions = (value: Bytes, format: Format): JSX.Element => (
+    <div class="row keys-actions">
+      <Button kind="quiet" onClick={() => downloadValue(open.key, value)}>
+        Download
+      </Button>
+      {mayWrite && keyActions}
+      {mayWrite && (
+        <Button kind="primary" onClick={() => begin('value', undefined, format)}>
+          Edit
         </Button>
-        {mayWrite && keyActions(began, format)}
-        {mayWrite && (
-          <Button
-            kind="primary"
-            onClick={() => {
-              setDoing({ kind: 'edit', began, format })
-            }}
-          >
-            Edit
-          </Button>
-        )}
-      </div>
-    )
+      )}
+    </div>
+  )
+  const Editor = EDITORS[doing?.what ?? 'value']
   return (
     <>
       <ErrorNotice error={error} />
       {stored !== undefined && <Facts stored={stored} mayWrite={mayWrite} onExpired={open.reread} />}
-      {doing?.kind === 'edit' ? (
-        <EditKey
-          database={database}
-          name={open.key}
-          began={doing.began}
-          stored={stored}
-          format={doing.format}
-          refresh={refresh}
-          onEnd={() => {
-            end()
-            onEdited()
-          }}
-        />
-      ) : stored?.type !== undefined ? (
+      {stored?.type !== undefined ? (
         <CollectionView
           key={stored.type}
           database={database}
@@ -124,12 +74,12 @@ export function OpenKeyView({ database, open, mayWrite, refresh, onDeleted, onEd
           kind={KINDS[stored.type]}
           stored={stored}
           mayWrite={mayWrite}
-          actions={keyActions(stored, 'text')}
-          refresh={refresh}
-          onEdited={onEdited}
+          isHidden={isForm}
+          actions={keyActions}
+          onBegin={begin}
         />
-      ) : stored !== undefined ? (
-        <ValueView value={stored.value} label="Value" actions={actions(stored)} />
+      ) : isForm ? undefined : stored !== undefined ? (
+        <ValueView value={stored.value} label="Value" actions={(format) => actions(stored.value, format)} />
       ) : (
         (isRead || error === undefined) && (
           <p class="empty" role="status">
@@ -137,21 +87,9 @@ export function OpenKeyView({ database, open, mayWrite, refresh, onDeleted, onEd
           </p>
         )
       )}
-      {doing?.kind === 'delete' && (
-        <Confirm
-          title="Delete this key?"
-          action={`Delete${anyway}`}
-          onClose={end}
-          onConfirm={() =>
-            change((revision) => database.delete(open.key, revision), `Deleted ${name}.`).then(onDeleted)
-          }
-        >
-          <p>
-            <bdi class="mono">{name}</bdi> and its value cannot be brought back.
-          </p>
-        </Confirm>
+      {doing !== undefined && (
+        <Editor {...{ ...doing, database, open, refresh, onEnd }} kind={KINDS[doing.began.stored.type ?? 'hash']} />
       )}
-      {doing?.kind === 'expiry' && <ExpiryDialog anyway={anyway} onClose={end} onSet={expire} />}
     </>
   )
 }
@@ -195,29 +133,6 @@ function Countdown({ atMs, onEnd }: { readonly atMs: number; readonly onEnd: () 
       <span role="timer">in {formatDuration(Math.max(0, atMs - nowMs))}</span>{' '}
       <small class="muted">{formatDate(atMs)}</small>
     </>
-  )
-}
-
-function ExpiryDialog({
-  anyway,
-  onSet,
-  onClose
-}: {
-  anyway: string
-  onSet: (seconds: number | undefined) => Promise<void>
-  onClose: () => void
-}): JSX.Element {
-  const [text, setText] = useState('')
-  const seconds = parseSeconds(text)
-  return (
-    <FormDialog
-      title="When shall this key expire?"
-      action={(text.trim() === '' ? 'Never expire' : 'Set the expiry') + anyway}
-      onClose={onClose}
-      onSubmit={() => onSet(seconds).then(onClose)}
-    >
-      <DurationField hint="Leave it empty for never." value={text} onChange={setText} />
-    </FormDialog>
   )
 }
 

@@ -14,6 +14,7 @@ interface TreeProps {
   readonly openKey: Bytes | undefined
   readonly empty: string
   readonly treeRef: Ref<HTMLUListElement>
+  readonly linkOf: (key: Bytes) => string
   /** Called when the user opens a key. `movesFocus` is true if that was done with Enter. */
   readonly onOpenKey: (key: Bytes, movesFocus: boolean) => void
   /**
@@ -24,7 +25,7 @@ interface TreeProps {
 }
 
 const LABELS = {
-  previous: `Previous ${PAGE_ENTRY_COUNT}`,
+  previous: 'Earlier keys',
   next: `Next ${PAGE_ENTRY_COUNT}`,
   loading: 'Reading…',
   failed: 'Not read. Try again'
@@ -41,12 +42,13 @@ export function Tree({
   openKey,
   empty,
   treeRef,
+  linkOf,
   onOpenKey,
   onFolder
 }: TreeProps): JSX.Element {
   const rows = useStore(store)
   const id = useId()
-  const [active, setActive] = useState({ id: openKey === undefined ? '' : rowId('key', openKey), index: 0 })
+  const [active, setActive] = useState({ id: '', index: 0 })
   const found = rows.findIndex((row) => row.id === active.id)
   const index = found === -1 ? Math.min(active.index, rows.length - 1) : found
   // Derive the DOM id from the row, not its index, so that adding or removing other rows does not make a screen reader
@@ -56,6 +58,11 @@ export function Tree({
   useEffect(() => {
     if (isMoved.current) document.getElementById(elementId(rows[index]) ?? '')?.scrollIntoView({ block: 'nearest' })
   }, [active])
+  // Moves to the open key once it is listed, as after a link to it.
+  const openRow = rows.find((row) => row.kind === 'key' && row.entry.key === openKey)
+  useEffect(() => {
+    if (openRow !== undefined) moveTo(rows.indexOf(openRow))
+  }, [openRow?.id])
 
   const moveTo = (to: number): void => {
     const row = rows[Math.max(0, Math.min(rows.length - 1, to))]
@@ -107,7 +114,11 @@ export function Tree({
             row={row}
             isActive={at === index}
             openKey={openKey}
-            onClick={() => {
+            link={row.kind === 'key' ? linkOf(row.entry.key) : undefined}
+            onClick={(event) => {
+              if (event.ctrlKey || event.metaKey || event.shiftKey) return // the browser opens the link elsewhere
+              event.preventDefault()
+              ;(event.target as Element).closest('ul')?.focus()
               use(row, false)
             }}
           />
@@ -158,13 +169,15 @@ function TreeRow({
   row,
   isActive,
   openKey,
+  link,
   onClick
 }: {
   id: string | undefined
   row: Row
   isActive: boolean
   openKey: Bytes | undefined
-  onClick: () => void
+  link: string | undefined
+  onClick: (event: MouseEvent) => void
 }): JSX.Element {
   const common = {
     id,
@@ -186,7 +199,9 @@ function TreeRow({
       <svg class="icon" viewBox="0 0 20 20" aria-hidden="true">
         {isFolder ? <path d="M8 6l4 4-4 4" /> : <circle cx="10" cy="10" r="1.2" />}
       </svg>
-      <bdi class="mono">{keyText(row.name)}</bdi>
+      <a {...(link === undefined ? {} : { href: link, tabIndex: -1 })}>
+        <bdi class="mono">{keyText(row.name)}</bdi>
+      </a>
       {isChanged === true && <span key={revision} class="keys-pulse" />}
       {type !== undefined && <small class="muted">{type}</small>}
       {expiresAt !== undefined && (

@@ -94,15 +94,14 @@ export function useKeys({ database, prefix, separators, isReversed, key, isPause
     await Promise.all([now.listing?.tree.refresh(), now.open?.reread()])
   }
   useEffect(() => {
-    void listing?.tree.refresh().then(async () => {
-      if (now.open !== undefined) await listing.tree.reveal(now.open.key)
-    })
+    void listing?.tree.refresh().then(() => now.open && listing.tree.reveal(now.open.key))
     return () => {
       listing?.tree.stop()
     }
   }, [listing])
   useEffect(() => {
     void open?.reread()
+    if (open !== undefined) void listing?.tree.reveal(open.key)
   }, [open])
 
   const isKeyApart = key !== undefined && (prefix === undefined || !key.startsWith(prefix))

@@ -1,6 +1,6 @@
 import type { ComponentChildren, JSX, Ref, RefObject } from 'preact'
 import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { type TokenPermissions, hashFor, useJson, useLocation } from '../api/index.ts'
+import { type TokenPermissions, hashFor, mayLeave, navigate, useJson, useLocation } from '../api/index.ts'
 import { Badge, Button, Card, Notice, type Tone, pluralize, formatBytes, useKeptFocus } from '../parts/index.ts'
 import { type Bytes, NO_BYTES, keyText } from './bytes.ts'
 import { DatabaseClient } from './database-client.ts'
@@ -13,7 +13,6 @@ import { OpenKeyView } from './open-key.tsx'
 import { type Scope, allows, scopesOf } from './permissions.ts'
 import { SearchProgress, useSearch } from './search.tsx'
 import { Tree } from './tree.tsx'
-import { mayLeave } from './unsaved.ts'
 import { useKeys } from './use-keys.ts'
 
 const LIVENESS: Readonly<Record<Liveness | 'paused', readonly [Tone, string]>> = {
@@ -55,7 +54,11 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
   const shown = search === undefined ? listing : { tree: search, rows: search.rows }
   const { databases, reload: reloadDatabases } = useDatabases(isPaused)
   const mayCount = may('read', 'prefix')(NO_BYTES)
-  const { data: totals, reload: recount } = useJson<{ keys: number; bytes: number }>(
+  const {
+    data: totals,
+    error: countError,
+    reload: recount
+  } = useJson<{ keys: number; bytes: number }>(
     mayCount ? `/v1/databases/${db}` : undefined,
     isPaused ? Infinity : TOTALS_MS
   )
@@ -74,11 +77,12 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
   const folder = useMemo(() => ({ prefix }), [db, prefix, separators])
   const { treeRef, headingRef, focus } = useFocus(key, doing === 'new')
 
+  const hashOf = (to: Partial<KeysLocation>): string => hashFor('keys', parametersFor({ ...place, ...to }, permissions))
   const show = (to: Partial<KeysLocation>): void => {
-    const hash = hashFor('keys', parametersFor({ ...place, ...to }, permissions))
-    if (!('key' in to)) return location.replace(hash) // typing a prefix adds no history entry
+    const hash = hashOf(to)
+    if (!('key' in to)) return navigate(hash, { replaces: true }) // typing a prefix adds no history entry
     setDoing(undefined)
-    location.hash = hash
+    navigate(hash)
   }
   const go = (to: Partial<KeysLocation>): void => {
     if (!('key' in to) || (to.key === key && to.db === undefined && doing !== 'new') || mayLeave()) show(to)
@@ -117,7 +121,9 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
       >
         {mayCount && (
           <small class="muted keys-totals">
-            {totals !== undefined && `${pluralize(totals.keys, 'key')}, ${formatBytes(totals.bytes)}`}
+            {countError !== undefined
+              ? 'The number of keys is not known.'
+              : totals && `${pluralize(totals.keys, 'key')}, ${formatBytes(totals.bytes)}`}
           </small>
         )}
         {search && <SearchProgress search={search} onRestart={restartSearch} />}
@@ -137,6 +143,7 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
             onFolder={(at) => {
               folder.prefix = at
             }}
+            linkOf={(key) => hashOf({ key })}
             onOpenKey={openKey}
           />
         )}

@@ -9,18 +9,38 @@ interface GuaranteeRow {
   /** The name of the counter that is shown as evidence for this guarantee. It counts the checks that have passed. */
   readonly evidence: 'foundAgain' | 'reads' | 'stayedAbsent'
   readonly what: string
+  /** The counter of the writes that have to be read back to decide it. */
+  readonly writes?: 'acknowledged' | 'rejected'
 }
 
 const GUARANTEES: readonly GuaranteeRow[] = [
-  { kind: 'lost', title: 'No acknowledged write is lost', evidence: 'foundAgain', what: 'found again' },
+  {
+    kind: 'lost',
+    title: 'No acknowledged write is lost',
+    evidence: 'foundAgain',
+    what: 'found again',
+    writes: 'acknowledged'
+  },
   { kind: 'stale', title: 'No read is stale', evidence: 'reads', what: 'checked' },
-  { kind: 'phantom', title: 'A rejected write never appears', evidence: 'stayedAbsent', what: 'still absent' }
+  {
+    kind: 'phantom',
+    title: 'A rejected write never appears',
+    evidence: 'stayedAbsent',
+    what: 'still absent',
+    writes: 'rejected'
+  }
 ]
 const OUTCOMES = [
   ['acknowledged', 'Writes acknowledged'],
   ['rejected', 'Rejected, unchanged'],
   ['unknown', 'Outcome unknown']
 ] as const
+const BUTTON_LABELS = {
+  stopped: 'Start the check',
+  running: 'Stop the check',
+  finishing: 'Reading the last writes…',
+  cleaning: 'Waiting to delete its keys…'
+}
 
 export function Guarantees({ report: { check }, isAway, send }: LabProps): JSX.Element {
   const state = check?.state ?? 'stopped'
@@ -32,8 +52,12 @@ export function Guarantees({ report: { check }, isAway, send }: LabProps): JSX.E
     )
   }
   const button = (
-    <Button kind={state === 'stopped' ? 'primary' : 'plain'} isBusy={isAway || state === 'finishing'} onClick={toggle}>
-      {{ stopped: 'Start the check', running: 'Stop the check', finishing: 'Reading the last writes…' }[state]}
+    <Button
+      kind={state === 'stopped' ? 'primary' : 'plain'}
+      isBusy={isAway || state === 'finishing' || state === 'cleaning'}
+      onClick={toggle}
+    >
+      {BUTTON_LABELS[state]}
     </Button>
   )
   return (
@@ -66,7 +90,7 @@ export function Guarantees({ report: { check }, isAway, send }: LabProps): JSX.E
         </Notice>
       )}
       <small class="muted">
-        {state === 'stopped' ? 'The check writes' : 'It is writing'} 40 keys a second through all nodes, under{' '}
+        {state === 'running' ? 'It is writing' : 'The check writes'} 40 keys a second through all nodes, under{' '}
         <code>{check?.prefix ?? 'gokeydb-lab:'}</code>, reads each one back and deletes it. It stops 30 seconds after
         you leave this view.
         {check !== null &&
@@ -77,19 +101,19 @@ export function Guarantees({ report: { check }, isAway, send }: LabProps): JSX.E
   )
 }
 
-/**
- * Shows whether one guarantee holds or was broken. It is shown as holding only once at least one check has tested it.
- */
+/** Shows one guarantee. It holds only once it was tested, and is undecided if writes could not be read back. */
 function GuaranteeItem({
-  row: { kind, title, evidence, what },
+  row: { kind, title, evidence, what, writes },
   check
 }: {
   readonly row: GuaranteeRow
   readonly check: CheckReport | null
 }): JSX.Element {
   const [brokenCount, testedCount] = [check?.violations[kind] ?? 0, check?.[evidence] ?? 0]
-  const tone = brokenCount > 0 ? 'critical' : testedCount > 0 ? 'ok' : 'info'
-  const word = { critical: `broken ${pluralize(brokenCount, 'time')}`, ok: 'holds', info: 'not tested yet' }[tone]
+  const isUndecided = writes !== undefined && check !== null && check.unverified > 0 && check[writes] > testedCount
+  const tone = brokenCount > 0 ? 'critical' : isUndecided ? 'warning' : testedCount > 0 ? 'ok' : 'info'
+  const broken = `broken ${pluralize(brokenCount, 'time')}`
+  const word = { critical: broken, warning: 'undecided', ok: 'holds', info: 'not tested yet' }[tone]
   const isDeferred = kind === 'phantom' && check?.state === 'running' && check.rejected > 0
   return (
     <li>

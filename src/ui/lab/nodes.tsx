@@ -83,7 +83,8 @@ function Node({
     const isRepair = state === words.state || (state === 'stopped' && kind === 'kill')
     const isPossible = isRepair || state === 'running' || (state === 'starting' && kind === 'kill')
     const query = { kind, node: name, seconds: name === report.node && kind !== 'cut' ? undefined : seconds }
-    const onClick = (): void => {
+    const onClick = ({ detail: clickCount }: MouseEvent): void => {
+      if (clickCount > 1) return // the first click has turned the button into its opposite
       if (isRepair)
         send({ method: 'POST', path: 'repair', query: { node: name }, done: `${name} is ${words.repaired}.` })
       else send({ method: 'POST', path: 'faults', query, done: `${name} is ${STATES[words.state].word}.` })

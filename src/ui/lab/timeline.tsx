@@ -1,7 +1,9 @@
 import type { JSX } from 'preact'
+import { useMemo } from 'preact/hooks'
 import type { Fault } from '../../tools/lab/index.ts'
-import { request, useAction } from '../api/index.ts'
+import { request, useAction, useStore } from '../api/index.ts'
 import { colourOf } from '../cluster/colours.ts'
+import { recent } from '../cluster/recent.tsx'
 import { announce, Button, Card, type Column, download, formatMs, ErrorNotice, Table } from '../parts/index.ts'
 import { Command } from './command.tsx'
 import type { LabProps } from './use-lab.ts'
@@ -10,6 +12,8 @@ import { FAULTS, STATES } from './words.ts'
 const FILE_NAME = 'lab.yaml'
 /** The minimum time span of the timeline, so that the first fault's bar visibly grows. */
 const SPAN_MS_MIN = 20_000
+/** How much later than an event of the cluster the lab's report may reach the page. */
+const LAG_MS = 200
 
 /** Formats a duration as `1:05`. */
 const minutesOf = (ms: number): string =>
@@ -21,6 +25,16 @@ export function Timeline({ report: { faults, nowMs, scenarioError }, isAway, sen
   const endOf = ({ endedAtMs }: Fault): number => endedAtMs ?? nowMs
   const spanMs = Math.max(SPAN_MS_MIN, ...faults.map((fault) => endOf(fault) - firstMs))
   const percentOf = (ms: number): string => `${(100 * ms) / spanMs}%`
+  const events = useStore(recent)
+  const startedAtMs = useMemo(() => Date.now() - nowMs, [nowMs])
+  // The new masters that this tab has seen between a fault and its end, or the next fault.
+  const successorsOf = (fault: Fault): string => {
+    const endMs = Math.min(fault.endedAtMs ?? Infinity, faults[faults.indexOf(fault) + 1]?.atMs ?? Infinity)
+    const during = events.filter(({ atMs }) => atMs - startedAtMs > fault.atMs - LAG_MS && atMs - startedAtMs < endMs)
+    return [...new Set(during.flatMap(({ newMaster = fault.node }) => (newMaster === fault.node ? [] : newMaster)))]
+      .sort()
+      .join(', ')
+  }
   const columns: ReadonlyArray<Column<Fault>> = [
     { title: 'Fault', cell: ({ node, kind }) => `${node} ${STATES[FAULTS[kind].state].word}` },
     { title: 'At', isNumber: true, cell: ({ atMs }) => minutesOf(atMs - firstMs) },
@@ -38,6 +52,7 @@ export function Timeline({ report: { faults, nowMs, scenarioError }, isAway, sen
         </div>
       )
     },
+    { title: 'Took over', cell: (fault) => successorsOf(fault) || <span class="muted">none seen</span> },
     {
       title: 'Lasted',
       isNumber: true,

@@ -38,6 +38,8 @@ interface FormDialogProps extends DialogProps {
   /** The label of the button that submits, such as "Delete 12 keys". */
   readonly action: string
   readonly kind?: 'primary' | 'danger'
+  /** The notice of a conflict. While there is one, the form cannot be submitted. */
+  readonly conflict?: JSX.Element | undefined
   /** Called when the user submits the dialog's form. If the promise rejects, the dialog shows the error. */
   readonly onSubmit: () => Promise<void>
 }
@@ -47,6 +49,7 @@ export function FormDialog({
   title,
   action,
   kind = 'primary',
+  conflict,
   onSubmit,
   onClose,
   children
@@ -58,14 +61,15 @@ export function FormDialog({
         class="stack"
         onSubmit={(event) => {
           event.preventDefault()
-          run(onSubmit)
+          if (conflict === undefined) run(onSubmit)
         }}
       >
         {children}
+        {conflict}
         <ErrorNotice error={error} />
         <div class="row end">
           <Button onClick={onClose}>Go back</Button>
-          <Button kind={kind} type="submit" isBusy={isBusy}>
+          <Button kind={kind} type="submit" isBusy={isBusy || conflict !== undefined}>
             {action}
           </Button>
         </div>

@@ -3,7 +3,7 @@ export { Button, Field, PageButtons, SelectField, TextField } from './controls.t
 export { useDebouncedInput } from './debounced-input.ts'
 export { Confirm, Dialog, FormDialog } from './dialog.tsx'
 export { DurationField } from './duration-field.tsx'
-export { formatDate, formatDuration, formatIfTimestamp, parseSeconds } from './times.ts'
+export { formatDate, formatDuration, formatIfTimestamp, formatInterval, parseSeconds } from './times.ts'
 export { download } from './download.ts'
 export { pluralize, formatBytes, formatCount, formatMs, formatTime } from './format.ts'
 export { useKeptFocus } from './kept-focus.ts'

@@ -1,6 +1,7 @@
-import { parseDuration } from '../../base/duration.ts'
+import { formatDuration, parseDuration, timeText as formatDate } from '../../base/duration.ts'
 
-const calendar = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium' })
+/** Durations and times read as on the command line: `1h5m`, `2025-06-15T15:06:40Z`. */
+export { formatDate, formatDuration }
 
 /** Parses a duration such as `90` or `1h30m` into seconds. Undefined for invalid text, and for 0. */
 export function parseSeconds(text: string): number | undefined {
@@ -8,30 +9,9 @@ export function parseSeconds(text: string): number | undefined {
   return ms ? ms / 1000 : undefined
 }
 
-/**
- * Formats a duration in its two largest units: `1 h 5 min`. Parts of a second are rounded up, so that a countdown
- * reaches 0 at its end.
- */
-export function formatDuration(ms: number): string {
-  const seconds = Math.ceil(ms / 1000)
-  const parts = [
-    [Math.floor(seconds / 86_400), 'd'],
-    [Math.floor(seconds / 3600) % 24, 'h'],
-    [Math.floor(seconds / 60) % 60, 'min'],
-    [seconds % 60, 's']
-  ] as const
-  const first = parts.findIndex(([count]) => count > 0)
-  return first === -1
-    ? '0 s'
-    : parts
-        .slice(first, first + 2)
-        .filter(([count]) => count > 0)
-        .map((part) => part.join(' '))
-        .join(' ')
-}
-
-/** Formats Unix time in ms as a date and time in the user's time zone. */
-export const formatDate = (atMs: number): string => calendar.format(atMs)
+/** Formats a duration that a user has set. Unlike `formatDuration`, it never rounds. */
+export const formatInterval = (ms: number): string =>
+  parseDuration(formatDuration(ms)) === ms ? formatDuration(ms) : `${Math.round(ms) / 1000}s`
 
 /**
  * Formats text as a date if it looks like Unix time in seconds or ms, or like a stream ID, between 2014 and 2039. That

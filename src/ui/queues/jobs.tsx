@@ -3,7 +3,8 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { useAction, usePolled } from '../api/index.ts'
 import { type Bytes, keyText } from '../keys/bytes.ts'
 import { Cell, ValueDialog } from '../keys/collection.tsx'
-import { type DatabaseClient, decodeReply } from '../keys/database-client.ts'
+import { expecting } from '../keys/collections.ts'
+import type { DatabaseClient } from '../keys/database-client.ts'
 import { announce, Button, Card, Confirm, ErrorNotice, formatDate, PageButtons, pluralize } from '../parts/index.ts'
 import type { JobCursor, JobState, ListedJob, QueueLayout } from './layouts.ts'
 
@@ -36,11 +37,12 @@ export function Jobs({ database, layout, queue, state, mayChange, onChanged }: P
   useEffect(() => {
     list.current?.parentElement?.scrollIntoView({ block: 'nearest' })
   }, [data === undefined])
-  const change = async (command: string, { uid, id }: ListedJob, done: string): Promise<void> => {
+  const change = async (command: string, { uid, id, atMs }: ListedJob, done: string): Promise<void> => {
     // The list may be old, and `QUEUE.REMOVE` would also delete a job that has been retried since.
-    const [failedAt] = await database.run([['ZSCORE', `${queue}failed`, uid]])
-    const [changedCount] = failedAt === null ? [0] : (await database.send([[command, queue, uid]])).map(decodeReply)
-    announce(`Job ${keyText(id)} ${changedCount === 1 ? done : 'is no longer among the failed jobs'}.`)
+    const { replies } = await database.write([expecting(`${queue}failed`, atMs, 'ZSCORE', uid), [command, queue, uid]])
+    announce(
+      `Job ${keyText(id)} ${replies?.[1] === 1 ? done : 'was retried or removed meanwhile, so nothing was done'}.`
+    )
     reload()
     onChanged()
   }
@@ -89,7 +91,7 @@ export function Jobs({ database, layout, queue, state, mayChange, onChanged }: P
                     <>
                       <dt>{title}</dt>
                       <dd>
-                        <Cell bytes={bytes} onShow={setFullValue} />
+                        <Cell bytes={bytes} hasLines={title === 'Error'} onShow={setFullValue} />
                       </dd>
                     </>
                   )

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import { usePolled } from '../api/index.ts'
 import { type Bytes, keyText } from '../keys/bytes.ts'
 import type { DatabaseClient } from '../keys/database-client.ts'
-import { Card, type Column, ErrorNotice, formatCount, formatDate, PageButtons, Table } from '../parts/index.ts'
+import { Card, type Column, ErrorNotice, formatDate, formatInterval, PageButtons, Table } from '../parts/index.ts'
 
 /** A row of `QUEUE.SCHEDULES`. */
 type Row = [
@@ -23,7 +23,7 @@ const COLUMNS: Array<Column<Row>> = [
   {
     title: 'When',
     cell: ([, timing, timezone]) =>
-      /^\d+$/.test(timing) ? `every ${formatCount(Number(timing))} ms` : `${timing} (${timezone || 'UTC'})`
+      /^\d+$/.test(timing) ? `every ${formatInterval(Number(timing))}` : `${timing} (${timezone || 'UTC'})`
   },
   { title: 'Missed occurrences', cell: (row) => row[3] },
   { title: 'Next', cell: (row) => (row[7] === null ? 'never' : formatDate(row[7])) }

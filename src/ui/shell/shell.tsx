@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import { useEffect, useErrorBoundary, useRef } from 'preact/hooks'
-import { asApiError, hashFor, useLocation, useStore } from '../api/index.ts'
+import { asApiError, hashFor, hasUnsaved, mayLeave, useLocation, useStore } from '../api/index.ts'
 import { useLiveOverview } from '../api/live.ts'
 import { changeToken, isSigningIn, authError, token } from '../api/session.ts'
 import { Button, Card, Dialog, Notice, ErrorNotice } from '../parts/index.ts'
@@ -21,7 +21,11 @@ export function Shell(): JSX.Element {
   const secret = useStore(token)
   const rejected = useStore(authError)
   const heading = useRef<HTMLHeadingElement>(null)
-  const key = `${view.name} ${secret}`
+  // Another token rebuilds the view, but not before its edit is saved or discarded.
+  const keepsView = useStore(hasUnsaved)
+  const builtFor = useRef(secret)
+  if (!keepsView || secret === undefined) builtFor.current = secret
+  const key = `${view.name} ${builtFor.current}`
   const shown = useRef(key)
   useLiveOverview(secret)
   useEffect(() => {
@@ -59,7 +63,7 @@ export function Shell(): JSX.Element {
             <Button
               kind="quiet"
               onClick={() => {
-                changeToken(undefined)
+                if (mayLeave()) changeToken(undefined)
               }}
             >
               Sign out
@@ -72,9 +76,7 @@ export function Shell(): JSX.Element {
           {view.title}
         </h1>
         <ContactNotice />
-        {rejected === undefined ? (
-          <ViewErrorBoundary key={key} view={view} />
-        ) : (
+        {rejected !== undefined && (
           <Card title="Sign in" class="sign-in">
             {secret !== undefined && (
               <Notice tone="warning">
@@ -84,6 +86,7 @@ export function Shell(): JSX.Element {
             <SignIn />
           </Card>
         )}
+        {(rejected === undefined || keepsView) && <ViewErrorBoundary key={key} view={view} />}
       </main>
       {useStore(isSigningIn) && (
         <Dialog title="Use another token" onClose={closeSignIn}>

@@ -16,8 +16,9 @@ export function SignIn({ onCancel }: { readonly onCancel?: () => void }): JSX.El
     event.preventDefault()
     run(async () => {
       const secret = text.trim()
-      if (!/^[!-~]+$/.test(secret))
-        throw new Error('That is not a token: a token is one word of letters, digits and signs.')
+      // A node that trusts this browser for another reason, such as its certificate, ignores any other text.
+      if (!/^gkdb_[!-~]+$/.test(secret))
+        throw new Error('That is not a token: a token is one word that begins with gkdb_.')
       await request('/v1/members', { headers: { Authorization: `Bearer ${secret}` } })
       changeToken(secret)
     })

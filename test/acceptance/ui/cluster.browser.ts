@@ -118,6 +118,7 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
         process.kill(cluster.pids[0]!, 'SIGCONT')
       }
       await allIsWell(page)
+      await events(page, 'node1 was away')
       await cluster.kill(0)
       await page.getByRole('alert').getByText('This node does not respond').waitFor()
       await cluster.revive(0)
@@ -149,7 +150,7 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
         .getByText('Its replicas are not moved to other nodes')
         .waitFor()
       const plan = page.getByRole('region', { name: 'Scaling from 4 to 2 partitions' })
-      await plan.getByText(/Waiting: node3 cannot be reached.* cancelled in \d+ min/).waitFor()
+      await plan.getByText(/Waiting: node3 cannot be reached.* cancelled in \d+m/).waitFor()
       await plan.getByText(/^0 of \d steps/).waitFor()
       await plan.getByRole('row', { name: 'Merge partition 0' }).waitFor()
       await tab.screenshot('plan-waiting')

@@ -1,14 +1,17 @@
-import type { Locator } from 'playwright-core'
 import { expect } from '../../harness.ts'
 import { eventually } from '../../process/processes.ts'
 import { browserSuite, type BrowserTab } from './browser.ts'
-import { button, dialogButton, DirectHttpClient, row, expectText } from './keys-helpers.ts'
+import {
+  button,
+  dialogButton,
+  DirectHttpClient,
+  elementRows as rows,
+  expectText,
+  press,
+  row,
+  save
+} from './keys-helpers.ts'
 import { type LocalCluster, startLocal } from '../../support/local-cluster.ts'
-
-const rows = ({ page }: BrowserTab): Locator => page.getByRole('table', { name: 'Elements' }).locator('tbody tr')
-const editor = ({ page }: BrowserTab): Locator => page.getByRole('textbox', { name: 'Value' })
-const press = (tab: BrowserTab, text: string, name: string): Promise<void> =>
-  rows(tab).filter({ hasText: text }).getByRole('button', { name }).click()
 
 const order = ({ page }: BrowserTab, name: string): Promise<unknown> =>
   page.getByLabel('Element order').selectOption(name)
@@ -22,12 +25,6 @@ const expectElements = (tab: BrowserTab, expected: readonly string[]): Promise<v
     expect.equal(shown.slice(0, expected.length), expected)
     return true
   })
-
-async function save(tab: BrowserTab, value: string, named: Record<string, string> = {}): Promise<void> {
-  for (const [label, text] of Object.entries(named)) await tab.page.getByLabel(label, { exact: true }).fill(text)
-  await editor(tab).fill(value)
-  await button(tab, 'Save').click()
-}
 
 async function remove(tab: BrowserTab, text: string): Promise<void> {
   await press(tab, text, 'Remove')
@@ -43,8 +40,7 @@ browserSuite('collections on the page', ({ before, after, test }, open) => {
   })
   after(() => cluster.stop())
 
-  const run = async (...command: unknown[]): Promise<unknown> =>
-    (await other.json<{ replies: unknown[] }>('POST', '/v1/commands', { commands: [command] })).replies[0]
+  const run = (...command: unknown[]): Promise<unknown> => other.run(...command)
   const openKey = (key: string): Promise<BrowserTab> => open(`${cluster.urls[0]}/#/keys?key=${key}`)
 
   test('a hash is created with any bytes, edited, and follows the changes of others', async () => {
@@ -75,7 +71,7 @@ browserSuite('collections on the page', ({ before, after, test }, open) => {
     await expectText(tab, 'This database has no keys.')
   })
 
-  test('a long list is read page by page, and an index is not used after the list has moved', async () => {
+  test('a long list is read page by page, from either end', async () => {
     await run('RPUSH', 'jobs', ...Array.from({ length: 5000 }, (_, at) => `job-${at}.`))
     const tab = await openKey('jobs')
     await expectText(tab, '50 of 5,000')
@@ -83,12 +79,7 @@ browserSuite('collections on the page', ({ before, after, test }, open) => {
     await expectElements(tab, ['50 job-50.', '51 job-51.'])
     await remove(tab, 'job-50.')
     await expectElements(tab, ['50 job-51.'])
-    await press(tab, 'job-51.', 'Edit')
     await run('LPOP', 'jobs')
-    await save(tab, 'job-51.')
-    await expectText(tab, 'The list was changed meanwhile')
-    tab.allow(/status of 412/)
-    await button(tab, 'Cancel').click()
     await tab.page.getByLabel('Find an index').fill('-1')
     await tab.page.keyboard.press('Enter')
     await press(tab, 'job-4999.', 'Edit')
@@ -138,7 +129,7 @@ browserSuite('collections on the page', ({ before, after, test }, open) => {
     await other.json('POST', '/v1/commands', { commands })
     const tab = await openKey('log')
     await expectElements(tab, [`${id(51)} n 51`])
-    await expectText(tab, /1[56] Jun 2025/)
+    await expectText(tab, '2025-06-15T15:06:40Z')
     await button(tab, 'Next').click()
     await expectElements(tab, [`${id(1)} n 1`, `${id(0)} n 0`])
     await order(tab, 'Oldest first')

@@ -46,7 +46,7 @@ browserSuite("the developer's views", ({ before, after, test }, open) => {
   async function failJobs(db: number, name: string, ids: readonly string[]): Promise<void> {
     const queue = node.database(db).queue(name)
     for (const id of ids) await queue.add({ to: `${id}@example.com` }, { id, attempts: 1 })
-    const worker = queue.work(({ id }) => Promise.reject(new Error(`no mailbox for <${id}>`)), { onError: () => {} })
+    const worker = queue.work(({ id }) => Promise.reject(new Error(`no mailbox\nfor <${id}>`)), { onError: () => {} })
     await eventually('all have failed', async () => (await queue.counts()).failed === ids.length)
     await worker.close()
   }
@@ -71,7 +71,7 @@ browserSuite("the developer's views", ({ before, after, test }, open) => {
     await page.getByLabel('Find by pattern').fill('user:?[04]07:*')
     await expectRows(tab, ['user:2407:name', 'user:2007:name', 'user:1407:name', 'user:1007:name'])
     await row(tab, 'user:2007:name').click()
-    await page.locator('.keys-value [data-date*="Jun 2025"]').waitFor()
+    await page.locator('.keys-value [data-date*="2025-06"]').waitFor()
     await tab.screenshot('keys-search')
     await tab.checkAccessibility('a search')
     await button(tab, 'Delete').click()
@@ -100,6 +100,15 @@ browserSuite("the developer's views", ({ before, after, test }, open) => {
     expect.is((await other.get(2, 'a b'))?.value, '\xc3\xbc\n\xff')
     await converse(tab, ['MULTI', 'OK'], ['DEL l', 'QUEUED'], ['GET "a', /A quote is not closed/])
     await converse(tab, ['EXEC', /EXECABORT/])
+    await converse(
+      tab,
+      ['MULTI', 'OK'],
+      ['PING', 'QUEUED'],
+      ['LLEN l', 'QUEUED'],
+      ['ECHO hi', 'QUEUED'],
+      ['EXEC', '1) PONG\n2) (integer) 1\n3) "hi"'],
+      ['KEYS ""', '(empty array)']
+    )
     await converse(tab, ['HGET h', '(error) The command has the wrong number of arguments; usage: HGET key field'])
     await converse(
       tab,
@@ -144,7 +153,7 @@ browserSuite("the developer's views", ({ before, after, test }, open) => {
     await button(tab, 'Next').click()
     expect.match(
       await job(tab, 'ada').innerText(),
-      /:\d\d, after 1 attempt\nError\n.*no mailbox for <ada>\nData\n{"to":"ada@example.com"}/
+      /:\d\dZ, after 1 attempt\nError\n.*no mailbox\nfor <ada>\nData\n{"to":"ada@example.com"}/
     )
     await tab.checkAppearances('queues')
     await job(tab, 'ada').getByRole('button', { name: 'Retry' }).press('Enter')
@@ -154,13 +163,15 @@ browserSuite("the developer's views", ({ before, after, test }, open) => {
     await expectCounts(tab, 'receipts 1 3 0 20')
     expect.equal(await receipts.counts(), { waiting: 1, delayed: 3, active: 0, failed: 20 })
     await receipts.schedule('digest', { cron: '0 3 * * *', timezone: 'Europe/Berlin' })
-    await tab.page.getByRole('link', { name: '4 delayed jobs' }).click()
+    await receipts.schedule('weekly', { every: 604_800_000 })
+    await tab.page.getByRole('link', { name: '5 delayed jobs' }).click()
     await job(tab, 'digest@').getByText('Due').waitFor()
     await expectText(tab, '0 3 * * * (Europe/Berlin)')
-    await tab.checkAccessibility('delayed jobs')
+    await tab.page.getByRole('row', { name: /^weekly every 7d0h .*:\d\dZ$/ }).waitFor()
+    await tab.checkAppearances('queues-delayed')
     await tab.page.getByRole('link', { name: 'mail' }).click()
     await job(tab, 'bounced')
-      .getByText(/Jun 2025.*after 3 attempts/)
+      .getByText(/2025-06.*after 3 attempts/)
       .waitFor()
     expect.is(await button(tab, 'Retry').count(), 0)
     await node.prefix('tenant:7:').queue('reminders').add('call Ada')
@@ -168,6 +179,17 @@ browserSuite("the developer's views", ({ before, after, test }, open) => {
     await expectCounts(tab, 'reminders 1 0 0 0')
     await tab.page.getByRole('link', { name: '1 waiting jobs' }).click()
     await job(tab, 'call Ada').waitFor()
+  })
+
+  test('a job that was retried meanwhile is not removed', async () => {
+    await failJobs(4, 'mail', ['ada'])
+    const tab = await open(`${node.url}/#/queues?db=4&queue=queue:{mail}:`)
+    tab.allow(/status of 409/)
+    await button(tab, 'Remove').click()
+    await node.database(4).queue('mail').retry('ada')
+    await dialogButton(tab, 'Remove').click()
+    await tab.page.getByText('Job ada was retried or removed meanwhile').waitFor()
+    expect.is((await node.database(4).queue('mail').counts()).waiting, 1)
   })
 
   test('with one partition, the first view has the keys, the disk space and the nodes that may be lost', async () => {

@@ -75,6 +75,11 @@ export class DirectHttpClient {
     )
   }
 
+  /** Executes one Redis command in database 0, and returns its reply. */
+  async run(...command: unknown[]): Promise<unknown> {
+    return (await this.json<{ replies: unknown[] }>('POST', '/v1/commands', { commands: [command] })).replies[0]
+  }
+
   async keyCount(db: number): Promise<number> {
     return (await this.json<{ keys: number }>('GET', `/v1/databases/${db}`)).keys
   }
@@ -111,6 +116,25 @@ export const expectFocus = (locator: Locator): Promise<void> =>
   eventually(`${String(locator)} has the focus`, () =>
     locator.evaluate((element) => element === document.activeElement)
   )
+
+export const editor = ({ page }: BrowserTab): Locator => page.getByRole('textbox', { name: 'Value' })
+
+export const elementRows = ({ page }: BrowserTab): Locator =>
+  page.getByRole('table', { name: 'Elements' }).locator('tbody tr')
+
+/** Clicks a button of the element that has this text. */
+export const press = (tab: BrowserTab, text: string, name: string): Promise<void> =>
+  elementRows(tab).filter({ hasText: text }).getByRole('button', { name }).click()
+
+/** Fills in a form's value and its other fields, by their labels, and clicks Save. */
+export async function save(tab: BrowserTab, value: string, named: Record<string, string> = {}): Promise<void> {
+  for (const [label, text] of Object.entries(named)) await tab.page.getByLabel(label, { exact: true }).fill(text)
+  await editor(tab).fill(value)
+  await button(tab, 'Save').click()
+}
+
+export const expectToast = ({ page }: BrowserTab, text: string | RegExp): Promise<void> =>
+  page.locator('.toasts').getByText(text).waitFor()
 
 export async function signIn(tab: BrowserTab, token: string): Promise<void> {
   await tab.page.getByLabel('Token', { exact: true }).fill(token)

@@ -3,11 +3,19 @@ import type { Locator } from 'playwright-core'
 import { expect } from '../../harness.ts'
 import { eventually } from '../../process/processes.ts'
 import { browserSuite, type BrowserTab } from './browser.ts'
-import { button, dialogButton, expectFocus, expectRows, DirectHttpClient, row, expectText } from './keys-helpers.ts'
+import {
+  button,
+  dialogButton,
+  editor,
+  expectFocus,
+  expectRows,
+  DirectHttpClient,
+  row,
+  expectText
+} from './keys-helpers.ts'
 import { type LocalCluster, startLocal } from '../../support/local-cluster.ts'
 
 const shownValue = ({ page }: BrowserTab): Locator => page.getByRole('group', { name: 'Value', exact: true })
-const editor = ({ page }: BrowserTab): Locator => page.getByRole('textbox', { name: 'Value' })
 const padded = (index: number): string => String(index).padStart(3, '0')
 
 async function save(tab: BrowserTab): Promise<void> {
@@ -167,14 +175,15 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await expectText(tab, 'so nothing was done')
     expect.is((await other.get(4, 'k'))?.value, 'third')
     await other.set(4, 'k', 'fourth')
-    await dialogButton(tab, 'Delete anyway').dispatchEvent('click', { detail: 2 })
+    await dialogButton(tab, 'Continue anyway').click()
+    await dialogButton(tab, 'Delete').dispatchEvent('click', { detail: 2 })
     expect.is(
-      await dialogButton(tab, 'Delete anyway').getAttribute('aria-disabled'),
+      await dialogButton(tab, 'Delete').getAttribute('aria-disabled'),
       'false',
       'the second half of a double click does nothing'
     )
     expect.is((await other.get(4, 'k'))?.value, 'fourth')
-    await dialogButton(tab, 'Delete anyway').click()
+    await dialogButton(tab, 'Delete').click()
     await expectText(tab, 'This database has no keys.')
     expect.is(await other.get(4, 'k'), undefined)
   })
@@ -182,6 +191,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
   test('a new key overwrites nothing, and an unsaved edit is not discarded without confirmation', async () => {
     await other.set(5, 'taken', 'old')
     const tab = await openKeys('db=5')
+    tab.allow(/status of 412/)
     await button(tab, 'New key').click()
     await tab.page.getByLabel('Key', { exact: true }).fill('taken')
     await editor(tab).fill('new')
@@ -270,9 +280,11 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     }
     await expire('soon')
     await expectText(tab, 'Write a time above 0')
+    await tab.page.getByLabel('Expires after').fill('9999999d')
+    await expectText(tab, 'up to 36500d')
     await dialogButton(tab, 'Go back').click()
     await expire('10m')
-    await expectText(tab, /^in [89] min \d+ s$/)
+    await expectText(tab, /^in [89]m\d+s$/)
     const first = await tab.page.getByRole('timer').innerText()
     await eventually('it counts down', async () => (await tab.page.getByRole('timer').innerText()) !== first)
     await row(tab, 'k').getByRole('img', { name: 'expires' }).waitFor()
@@ -292,7 +304,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await row(tab, 'Next 100').click()
     await expectRows(tab, [
       'log/',
-      ' Previous 100',
+      ' Earlier keys',
       ...Array.from({ length: 100 }, (_, at) => ` 00${padded(100 + at)}`),
       ' Next 100',
       'logo'
@@ -307,6 +319,41 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await dialogButton(tab, 'Delete 10,250 keys').click()
     await tab.page.getByText('Deleted 10,250 keys.').waitFor()
     await expectRows(tab, ['logo'])
+  })
+
+  test('a link reveals its key on any page of the tree, whose rows are links', async () => {
+    await other.setMany(
+      12,
+      1000,
+      (index) => `a/${padded(index)}/a-long-name-that-all-these-keys-have-in-common-${index}`
+    )
+    const name = (index: number): string => `a-long-name-that-all-these-keys-have-in-common-${index}`
+    const tab = await openKeys(`db=12&key=a/750/${name(750)}`)
+    const isRevealed = (index: number): Promise<void> =>
+      eventually(`key ${index} is in view`, () =>
+        row(tab, name(index)).evaluate((element) => {
+          const { x, y, height } = element.getBoundingClientRect()
+          return element.ariaSelected === 'true' && element.contains(document.elementFromPoint(x + 20, y + height / 2))
+        })
+      )
+    await isRevealed(750)
+    const link = await row(tab, name(750)).getByRole('link').getAttribute('href')
+    expect.is(link, `#/keys?db=12&key=a%2F750%2F${name(750)}`)
+    for (const [query, index] of [
+      ['', 840],
+      ['', 3],
+      ['order=desc&', 420]
+    ] as const) {
+      await tab.page.goto(`${cluster.urls[0]}/#/keys?db=12&${query}key=a/${padded(index)}/${name(index)}`)
+      await isRevealed(index)
+    }
+    await button(tab, 'Close').click()
+    await tab.setAppearance('phone')
+    expect.ok(
+      await row(tab, name(420)).evaluate((item) => item.querySelector('a')!.scrollWidth <= item.clientWidth),
+      'it is not cut'
+    )
+    await tab.checkAppearances('keys-long')
   })
 
   test('the tree and the open key follow changes, and the watch runs only while they are visible', async () => {

@@ -80,6 +80,7 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
         'node1 frozen',
         'node1 killed'
       ])
+      await page.getByRole('row', { name: /^node1 killed .* node[23]/ }).waitFor() // who took over
       await tab.checkAppearances('lab')
 
       const [download] = await Promise.all([

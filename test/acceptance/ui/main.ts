@@ -11,7 +11,14 @@ import { exitWithTotals } from '../checks.ts'
 import { CHROMIUM } from './chromium.ts'
 
 /** The files that are too slow for CI. They run only by name, or with `--long`. */
-const LONG = ['admin.browser.ts', 'lab.browser.ts', 'made-up.browser.ts', 'many-keys.browser.ts']
+const LONG = [
+  'admin.browser.ts',
+  'figures.browser.ts',
+  'lab.browser.ts',
+  'made-up.browser.ts',
+  'many-keys.browser.ts',
+  'outages.browser.ts'
+]
 
 const filters = process.argv.slice(2).flatMap((word) => (word === '--long' ? LONG : word))
 const names = readdirSync('test/acceptance/ui').filter(
