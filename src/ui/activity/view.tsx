@@ -1,9 +1,10 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { ActiveKey, Activity, Json, Latency } from '../../health/index.ts'
-import { hashFor, live, type TokenPermissions, useJson, useStore } from '../api/index.ts'
-import { fromJson, keyText, NO_BYTES } from '../keys/bytes.ts'
-import { allows } from '../keys/permissions.ts'
+import { hashFor, live, useStore } from '../api/index.ts'
+import { fromJson, keyText } from '../keys/bytes.ts'
+import { usePermissions } from '../keys/databases.tsx'
+import { readsAll } from '../keys/permissions.ts'
 import {
   Badge,
   Button,
@@ -108,8 +109,8 @@ const PARTITION_COLUMNS: ReadonlyArray<Column<{ readonly partition: number }>> =
 function Rankings({ report, rowCount }: { readonly report: Report; readonly rowCount: number }): JSX.Element {
   const { hotKeys, slowKeys, hotPartitions, slowPartitions } = report
   const isPartitioned = useStore(live).overview?.partitions.length !== 1
-  const { data: permissions } = useJson<TokenPermissions>('/v1/rights', 30_000)
-  const seesAll = permissions?.db.length === 0 && allows(permissions, 'read', 0, { kind: 'prefix', bytes: NO_BYTES })
+  const { data: permissions } = usePermissions()
+  const seesAll = permissions?.db.length === 0 && readsAll(permissions)
   const span = `last ${pluralize(report.windowSeconds, 'second')}`
   const ranking = <Row,>(
     [title, label, note = span]: readonly [string, string, string?],

@@ -2,22 +2,10 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Json, OverviewMember } from '../../health/index.ts'
 import { live, requestJson, useStore } from '../api/index.ts'
+import { stateOf } from '../cluster/nodes.tsx'
 import { Badge, Button, Card, type Column, Confirm, Notice, Table, announce, pluralize } from '../parts/index.ts'
 
 type Member = Json<OverviewMember>
-
-function State({ member: { health, leaving, revoked } }: { readonly member: Member }): JSX.Element {
-  if (revoked) return <Badge tone="critical">revoked</Badge>
-  if (leaving && health !== 'left')
-    return <Badge tone="warning">{health === 'alive' ? 'leaving' : `${health}, leaving`}</Badge>
-  return (
-    <Badge
-      tone={health === 'alive' ? 'ok' : health === 'dead' ? 'critical' : health === 'suspect' ? 'warning' : 'info'}
-    >
-      {health}
-    </Badge>
-  )
-}
 
 /** The member list, with buttons to start or cancel a leave. */
 export function Members(): JSX.Element {
@@ -51,7 +39,7 @@ export function Members(): JSX.Element {
         </>
       )
     },
-    { title: 'State', cell: (member) => <State member={member} /> },
+    { title: 'State', cell: stateOf },
     { title: 'Replicas', isNumber: true, cell: ({ replicas }) => replicas },
     {
       title: 'Action',

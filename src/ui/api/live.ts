@@ -98,9 +98,8 @@ async function follow(signal: AbortSignal): Promise<ApiError> {
       isAfterGap = false
     }
   }
-  signal.addEventListener('abort', end)
   try {
-    await readEvents('/v1/overview', { signal: stream.signal }, take)
+    await readEvents('/v1/overview', { signal: AbortSignal.any([signal, stream.signal]) }, take)
     return unreachable('GET')
   } catch (thrown) {
     return stream.signal.aborted
@@ -108,7 +107,6 @@ async function follow(signal: AbortSignal): Promise<ApiError> {
       : asApiError(thrown)
   } finally {
     clearTimeout(silence)
-    signal.removeEventListener('abort', end)
     end()
   }
 }

@@ -135,7 +135,7 @@ function Domains({
   )
 }
 
-function stateOf({ health, revoked, leaving, replicaTransfer, relayed }: Member): JSX.Element {
+export function stateOf({ health, revoked, leaving, replicaTransfer, relayed }: Member): JSX.Element {
   const relays = [...new Set(relayed.flatMap(({ through }) => through ?? []))]
   const [tone, word] = revoked ? (['critical', 'revoked'] as const) : STATES[health]
   return (

@@ -1,10 +1,9 @@
 import type { JSX } from 'preact'
 import type { Json, Overview } from '../../health/index.ts'
 import type { SurveyedMember } from '../../ports/index.ts'
-import { type TokenPermissions, useJson } from '../api/index.ts'
-import { NO_BYTES } from '../keys/bytes.ts'
-import type { DatabaseSize } from '../keys/databases.tsx'
-import { allows } from '../keys/permissions.ts'
+import { useJson } from '../api/index.ts'
+import { type DatabaseSize, usePermissions } from '../keys/databases.tsx'
+import { readsAll } from '../keys/permissions.ts'
 import { formatBytes, formatCount, pluralize } from '../parts/index.ts'
 
 /** Each poll queries every partition or member, so the interval is long. */
@@ -15,10 +14,9 @@ export function Totals({ overview }: { readonly overview: Json<Overview> }): JSX
   const { failureTolerance, partitions } = overview
   const counts = useJson<{ databases: DatabaseSize[] }>('/v1/databases', POLL_MS)
   const survey = useJson<{ members: Array<Json<SurveyedMember>> }>('/v1/members?verbose', POLL_MS)
-  const { data: permissions } = useJson<TokenPermissions>('/v1/rights', 30_000)
+  const { data: permissions } = usePermissions()
   // The node counts only the databases of which the token may read every key.
-  const mayCount =
-    permissions && allows(permissions, 'read', permissions.db[0] ?? 0, { kind: 'prefix', bytes: NO_BYTES })
+  const mayCount = permissions && readsAll(permissions)
   // Without a master, a count waits for its timeout before it fails.
   const isCounted = counts.error === undefined && partitions.every(({ master }) => master !== null)
   const databases = mayCount && isCounted ? counts.data?.databases : undefined
@@ -27,18 +25,12 @@ export function Totals({ overview }: { readonly overview: Json<Overview> }): JSX
   const [fullest] = members
     .flatMap(({ name, freeBytes }) => (typeof freeBytes === 'number' ? { name, freeBytes } : []))
     .sort((left, right) => left.freeBytes - right.freeBytes)
+  const scope = permissions?.db.length ? 'the databases of this token' : pluralize(partitions.length, 'partition')
   const figures = [
     {
       title: 'Keys',
       value: databases && formatCount(databases.reduce((sum, { keys }) => sum + keys, 0)),
-      remark:
-        mayCount === false
-          ? 'this token may not count them'
-          : !isCounted
-            ? 'cannot be counted now'
-            : permissions?.db.length
-              ? 'in the databases of this token'
-              : `in ${pluralize(partitions.length, 'partition')}`
+      remark: mayCount === false ? 'this token may not count them' : isCounted ? `in ${scope}` : 'cannot be counted now'
     },
     {
       title: 'Least free disk space',

@@ -1,6 +1,6 @@
 /** The choice of a database, which the keys, the queues and the console share. */
 import type { FunctionComponent, JSX } from 'preact'
-import { type TokenPermissions, useJson } from '../api/index.ts'
+import { type Loaded, type TokenPermissions, useJson } from '../api/index.ts'
 import {
   Button,
   ErrorNotice,
@@ -32,9 +32,11 @@ export const parseDatabase = (text: string): number | undefined =>
 export const databaseOf = (parameters: URLSearchParams, permissions: TokenPermissions): number =>
   parseDatabase(parameters.get('db') ?? '') ?? permissions.db[0] ?? 0
 
+export const usePermissions = (): Loaded<TokenPermissions> => useJson('/v1/rights', 30_000)
+
 /** Makes a view that renders `Content` once the token's permissions are known. */
 export const withPermissions = (Content: FunctionComponent<{ permissions: TokenPermissions }>) => (): JSX.Element => {
-  const { data: permissions, error } = useJson<TokenPermissions>('/v1/rights', 30_000)
+  const { data: permissions, error } = usePermissions()
   return permissions === undefined ? <ErrorNotice error={error} /> : <Content permissions={permissions} />
 }
 

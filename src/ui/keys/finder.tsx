@@ -6,7 +6,7 @@ import { type Bytes, KEY_BYTES_MAX, NO_BYTES, keyText, parseKey } from './bytes.
 import { KIND_TITLES } from './collections.ts'
 import { DatabaseField, DatabaseList, type DatabaseSize, databaseOf } from './databases.tsx'
 import type { KeyFilter } from './key-search.ts'
-import { scopesOf } from './permissions.ts'
+import { readsAll, scopesOf } from './permissions.ts'
 
 /** The state of the keys view that is kept in the URL. */
 export interface KeysLocation extends KeyFilter {
@@ -130,7 +130,7 @@ export function Finder({
         />
       </div>
       <DatabaseList {...choice} databases={databases} />
-      {!scopes.some(({ kind, bytes }) => kind === 'prefix' && bytes === '') && (
+      {!readsAll(permissions) && (
         <div class="row keys-scopes">
           <span class="muted">The token {permissions.name} may read</span>
           {scopes.map(({ kind, bytes }) => (

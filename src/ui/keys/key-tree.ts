@@ -1,6 +1,6 @@
 /** The keys of one database as a tree of folders, of which only the open ones are read, and of each only one page. */
 import { type Bytes, KEY_BYTES_MAX, afterPrefix, slice } from './bytes.ts'
-import { coalesce, withOwnSignal } from './tasks.ts'
+import { coalesce } from './tasks.ts'
 
 export interface ListedKey {
   readonly key: Bytes
@@ -323,7 +323,7 @@ export class KeyTree {
   ): Promise<void> {
     const journal: Change[] = []
     this.#journals.add(journal)
-    const page = await withOwnSignal(signal, (own) => this.#scan(range, own.signal)).finally(() => {
+    const page = await this.#scan(range, signal).finally(() => {
       this.#journals.delete(journal)
     })
     if (signal.aborted) return

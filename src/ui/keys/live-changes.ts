@@ -1,7 +1,6 @@
 /** Keeps the view of the keys current: by a watch while the changes are few enough, and otherwise by polling. */
 import { sleep } from '../../client/database/time.ts'
 import type { Change } from './key-tree.ts'
-import { withOwnSignal } from './tasks.ts'
 
 /**
  * The state of the watch that keeps the displayed keys current. `flooded`: changes arrive faster than the web UI should
@@ -61,7 +60,7 @@ export async function followChanges(
 ): Promise<void> {
   listener.onLiveness('connecting')
   while (!signal.aborted) {
-    const liveness = await withOwnSignal(signal, (own) => watchOnce(watch, listener, own, options))
+    const liveness = await watchOnce(watch, listener, signal, options)
     if (signal.aborted) return
     listener.onLiveness(liveness)
     const endMs = performance.now() + (liveness === 'flooded' ? options.floodMs : 0)
@@ -76,10 +75,11 @@ export async function followChanges(
 async function watchOnce(
   watch: Watch,
   listener: ChangeListener,
-  abort: AbortController,
+  outer: AbortSignal,
   options: LiveOptions
 ): Promise<'flooded' | 'broken'> {
-  const { signal } = abort
+  const abort = new AbortController()
+  const signal = AbortSignal.any([outer, abort.signal])
   let second: { readonly endMs: number; changeCount: number; sizeBytes: number } | undefined
   const onChanges = (changes: readonly Change[], sizeBytes: number): void => {
     if (signal.aborted) return
@@ -94,5 +94,7 @@ async function watchOnce(
   }
   // An error of the watch is not shown. The keys are reloaded next, and that reload reports the error if it persists.
   await Promise.allSettled([watch(onChanges, signal)])
-  return signal.aborted ? 'flooded' : 'broken'
+  if (signal.aborted) return 'flooded'
+  abort.abort() // closes a stream whose reader has failed
+  return 'broken'
 }

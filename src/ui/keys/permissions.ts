@@ -20,6 +20,10 @@ export function scopesOf({ admin, read, write }: TokenPermissions, permission: '
   )
 }
 
+/** Whether the token may read every key of the databases that it may use. */
+export const readsAll = (permissions: TokenPermissions): boolean =>
+  scopesOf(permissions, 'read').some(({ kind, bytes }) => kind === 'prefix' && bytes === '')
+
 export function allows(
   permissions: TokenPermissions,
   permission: 'read' | 'write',

@@ -11,27 +11,3 @@ export function coalesce(work: () => Promise<void>): () => Promise<void> {
       return work()
     }))
 }
-
-/**
- * Runs `work` with its own `AbortController`, which is aborted when `outer` is, and in any case when `work` ends. So
- * listeners do not pile up on a long-lived `outer`, and no stream stays open.
- */
-export async function withOwnSignal<Result>(
-  outer: AbortSignal,
-  work: (own: AbortController) => Promise<Result>
-): Promise<Result> {
-  const own = new AbortController()
-  if (outer.aborted) own.abort()
-  outer.addEventListener(
-    'abort',
-    () => {
-      own.abort()
-    },
-    { signal: own.signal }
-  )
-  try {
-    return await work(own)
-  } finally {
-    own.abort()
-  }
-}
