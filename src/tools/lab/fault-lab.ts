@@ -287,12 +287,14 @@ export class FaultLab {
   /**
    * Attributes a write outage that began at `sinceMs` to the fault that most recently began or ended before it. A fault
    * that has ended is considered only for another `SETTLE_MS`, and only if an outage was already attributed to it.
+   * A fault that begins during the outage gets its rest.
    */
   #notePause(sinceMs: number): void {
     const beganMs = sinceMs - this.#startMs
     let cause: Entry | undefined
     let causeMs = -Infinity
     for (const fault of this.#faults) {
+      if (fault.atMs > beganMs + IN_FLIGHT_MS) fault.pauseMs = Math.max(fault.pauseMs ?? 0, this.#nowMs() - fault.atMs)
       const endedAtMs = fault.endedAtMs ?? Infinity
       if (
         fault.atMs > Math.min(beganMs + IN_FLIGHT_MS, this.#nowMs()) ||

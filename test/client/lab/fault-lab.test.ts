@@ -267,6 +267,20 @@ suite('the lab', ({ test }) => {
     )
   })
 
+  test('counts a pause also for a fault that prolongs it', async () => {
+    const stage = new LabFixture('a', 'b', 'c')
+    stage.call({ do: 'start-check' })
+    stage.fault('cut', 'b')
+    stage.cluster.write = () => 'rejected'
+    await stage.clock.advance(1000)
+    stage.fault('cut', 'c')
+    await stage.clock.advance(4000)
+    expect.equal(
+      stage.report().faults.map(({ pauseMs }) => Math.round((pauseMs ?? 0) / 1000)),
+      [5, 4]
+    )
+  })
+
   test('counts a pause for the fault that caused it, and stops a check that is not watched', async () => {
     const stage = new LabFixture('a', 'b', 'c')
     const { write } = stage.cluster
