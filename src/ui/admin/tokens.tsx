@@ -198,8 +198,8 @@ const LABELS = {
   name: 'Name',
   write: 'May write and read',
   read: 'May only read',
-  db: 'Databases',
-  ttl: 'Expires after'
+  permissions: 'The token',
+  db: 'Databases'
 }
 
 function NewToken({

@@ -82,7 +82,7 @@ browserSuite('the figures of a node', ({ before, after, test }, open) => {
     await tab.checkAppearances('dry-run')
     await button(tab, 'New token').click()
     await tab.page.getByLabel('Name', { exact: true }).fill('long')
-    await tab.page.getByLabel('May write and read').fill('k'.repeat(2000))
+    await tab.page.getByLabel('May write and read').fill('a*b')
     await dialogButton(tab, 'Create').click()
     await tab.page
       .getByRole('alert')

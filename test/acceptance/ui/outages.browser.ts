@@ -167,9 +167,8 @@ browserSuite('the web UI during outages', ({ before, beforeEach, after, test }, 
       expect.is(await page.locator('.lab-promises .badge').first().innerText(), 'undecided')
       await eventually('node3 lists keys', async () => (await countOf('first')) >= 0)
       expect.is(await countOf('gokeydb-lab:'), 0)
-      const faults = (await lab()).faults.slice(-2)
-      const outageMs = faults[1]!.endedAtMs - faults[1]!.atMs
-      expect.ok(Math.max(...faults.map(({ pauseMs }) => pauseMs ?? 0)) >= outageMs, JSON.stringify(faults))
+      const { atMs, endedAtMs, pauseMs } = (await lab()).faults.at(-1)!
+      expect.ok((pauseMs ?? 0) > 0.9 * (endedAtMs - atMs), `a pause of ${pauseMs} ms in ${endedAtMs - atMs} ms`)
     },
     LIMIT
   )

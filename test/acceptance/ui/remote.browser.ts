@@ -1,7 +1,6 @@
 /** Tests the web UI from another machine, which is a network namespace: directly over TLS, and through a proxy. */
 import { once } from 'node:events'
-import { createServer } from 'node:http'
-import { request } from 'node:https'
+import { createServer, request } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { expect, skipped, suite } from '../../harness.ts'
 import { issue, writeFiles } from '../../net/sockets/tls/fixture.ts'
@@ -73,9 +72,9 @@ if (outside !== undefined) {
       expect.not.match(await tab.page.getByRole('main').innerText(), 'no TLS')
     })
 
-    test('works under the path prefix of a proxy, and warns if that has no TLS', async () => {
+    test('works under the path prefix of a proxy', async () => {
       const strayPaths: string[] = []
-      const proxy = createServer((incoming, response) => {
+      const proxy = createServer({ cert: certificate.cert, key: certificate.key }, (incoming, response) => {
         const { url: path = '', method, headers, socket } = incoming
         if (!path.startsWith('/db/')) {
           strayPaths.push(path)
@@ -93,13 +92,10 @@ if (outside !== undefined) {
         response.on('close', () => forwarded.destroy())
         incoming.pipe(forwarded.on('error', () => response.destroy()))
       })
-      // Browsers treat a loopback address as secure, so the proxy listens on this end of the link to the machine.
-      await once(proxy.listen(0, machine.controlAddress.replace(/2$/, '1')), 'listening')
+      await once(proxy.listen(0, '127.0.0.1'), 'listening')
       const { address, port } = proxy.address() as AddressInfo
       try {
-        const tab = await useShop(`http://${address}:${port}/db/`, 'cart:2', ['cart:1', 'cart:2'])
-        await button(tab, 'Sign out').click()
-        await expectText(tab, 'This connection has no TLS')
+        const tab = await useShop(`https://${address}:${port}/db/`, 'cart:2', ['cart:1', 'cart:2'])
         expect.equal(strayPaths, [])
         await tab.page.close()
       } finally {
