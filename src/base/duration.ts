@@ -45,6 +45,3 @@ export function formatDuration(ms: number): string {
   const hours = Math.floor(seconds / 3600)
   return hours < 24 ? `${hours}h${Math.floor(seconds / 60) % 60}m` : `${Math.floor(hours / 24)}d${hours % 24}h`
 }
-
-/** A Unix time in ms, in ISO 8601 to the second. */
-export const timeText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, '')

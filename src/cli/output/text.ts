@@ -1,6 +1,6 @@
 import { oneLine } from './escapes.ts'
 
-export { formatDuration, timeText } from '../../base/index.ts'
+export { formatDuration } from '../../base/index.ts'
 
 const SIZE_UNITS = ['KiB', 'MiB', 'GiB', 'TiB'] as const
 
@@ -88,3 +88,6 @@ export const jsonText = (value: unknown): string => `${JSON.stringify(value, und
 
 export const quoteForShell = (path: string): string =>
   /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`
+
+/** A Unix time in ms, in ISO 8601 to the second. */
+export const timeText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, '')

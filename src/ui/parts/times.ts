@@ -1,7 +1,8 @@
-import { formatDuration, parseDuration, timeText as formatDate } from '../../base/duration.ts'
+import { formatDuration, parseDuration } from '../../base/duration.ts'
 
 /** Durations and times read as on the command line: `1h5m`, `2025-06-15T15:06:40Z`. */
-export { formatDate, formatDuration }
+export { formatDuration }
+export const formatDate = (atMs: number): string => new Date(atMs).toISOString().replace(/\.\d+/, '')
 
 /** Parses a duration such as `90` or `1h30m` into seconds. Undefined for invalid text, and for 0. */
 export function parseSeconds(text: string): number | undefined {
