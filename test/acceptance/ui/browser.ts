@@ -83,7 +83,7 @@ export class BrowserTab {
     await this.page.locator(`html[data-theme=${APPEARANCES[look].colorScheme}]`).waitFor()
   }
 
-  /** Fails if axe-core finds anything but a minor flaw, or if the page is wider than the window. */
+  /** Fails if axe-core finds anything but a minor flaw, if the page is wider than the window, or a button lies beyond its table. */
   async checkAccessibility(what: string): Promise<void> {
     const { violations } = await this.page.evaluate<AxeResults>(
       `if (window.axe === undefined) { ${AXE}\n}; axe.run({ preload: false, resultTypes: ['violations'] })`
@@ -96,6 +96,15 @@ export class BrowserTab {
       await this.page.evaluate(() => document.documentElement.scrollWidth <= innerWidth),
       `${what} is wider than the window`
     )
+    const beyond = await this.page
+      .locator('.table .button')
+      .evaluateAll(
+        (buttons) =>
+          buttons.filter(
+            (each) => each.getBoundingClientRect().right > each.closest('.table')!.getBoundingClientRect().right + 1
+          ).length
+      )
+    expect.is(beyond, 0, `${what} has buttons beyond the edge of a table`)
   }
 
   /** Saves the whole page as `dist/screenshots/NAME.png`, except in CI, which keeps no files. */

@@ -134,7 +134,7 @@ browserSuite('collections on the page', ({ before, after, test }, open) => {
     await expectElements(tab, [`${id(1)} n 1`, `${id(0)} n 0`])
     await order(tab, 'Oldest first')
     await expectElements(tab, [`${id(0)} n 0`, `${id(1)} n 1`])
-    await tab.screenshot('keys-stream')
+    await tab.checkAppearances('keys-stream')
   })
 
   test('a stream shows its consumer groups, and follows their deliveries', async () => {
@@ -150,5 +150,7 @@ browserSuite('collections on the page', ({ before, after, test }, open) => {
     await expectRow('Consumers', /^ada 1 /)
     await expectRow('Pending entries', /^1-0 ada .* 1$/)
     await tab.checkAccessibility('a consumer group')
+    await tab.page.keyboard.press('Escape')
+    await tab.checkAppearances('keys-groups')
   })
 })
