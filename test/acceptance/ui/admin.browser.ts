@@ -73,6 +73,7 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await tab.page.getByLabel('Key', { exact: true }).fill('other')
     await button(tab, 'Save').click()
     await expectText(tab, 'Your token may not write this key.')
+    tab.page.once('dialog', (dialog) => void dialog.accept())
     await tab.page.goto(`${url}/#/keys?prefix=s&key=secret`)
     await button(tab, 'Cancel').waitFor({ state: 'hidden' })
     await expectText(tab, 'Your token may not list the keys with this prefix in database 1.')
@@ -179,6 +180,7 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
       await tab.checkAccessibility('the confirmation')
       await dialogButton(tab, 'Scale to 2 partitions').click()
       await expectText(tab, 'The cluster has 2 partitions')
+      await tab.page.close()
     } finally {
       await single.stop()
     }

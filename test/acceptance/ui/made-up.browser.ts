@@ -87,7 +87,7 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
     })
     const plan = page.getByRole('region', { name: 'Scaling from 4 to 8 partitions' })
     await plan.getByText('50 % 4 of 10 steps, 6 MiB of 10 MiB').waitFor()
-    await plan.getByRole('row', { name: 'Move partition 2 node4, node2, node3' }).waitFor()
+    await plan.getByRole('row', { name: 'Move partition 2 of 8 node4, node2, node3' }).waitFor()
     expect.is(await page.locator('.cluster-ring .arriving').getAttribute('data-node'), 'node4')
     await tab.checkAppearances('plan')
     await plan.getByRole('button', { name: 'Cancel the plan' }).press('Enter')
