@@ -92,6 +92,7 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
         return (await across.allInnerTexts()).filter((text) => /[1-9]/.test(text)).length === 3
       })
       await tab.checkAppearances('activity')
+      await getKey(url, 'hot\\key') // a key is listed as hot for only 20 s
       await hot.click()
       await tab.page.getByText('its value').waitFor()
     },
