@@ -83,6 +83,7 @@ export const KEYS_QUERY_COUNT_MAX = 1024
 
 /** The most keys for which one blocking command waits. */
 export const WAIT_KEY_COUNT_MAX = 1024
+/** Also limits the name of a consumer. */
 export const GROUP_NAME_BYTES_MAX = 1024
 export const IDEMPOTENCY_KEY_SIZE_BYTES_MAX = 128
 /**

@@ -71,6 +71,7 @@ export interface Catalog {
 
 /** This out-of-range bucket number marks that `forgottenMs` follows. */
 const END_OF_BUCKETS = BUCKET_COUNT
+/** This one marks `TreeCounts`. */
 const TREE_COUNTS = BUCKET_COUNT + 1
 
 /** These numbers likewise mark the lock, each pending commit, `hasCoordinatedWrites` and `slewEndMs`. */

@@ -43,6 +43,7 @@ export interface DirectoryClaim {
    * @param before the stored configuration, or undefined on the first start
    */
   configuration(before: string | undefined): string
+  /** Whether the node was started with `--leave`. */
   readonly leavesOnStop?: boolean
   readonly tuning: NodeTuning
   /** How the node's memory limit is divided among its components. Undefined if the node has no memory limit. */

@@ -131,6 +131,7 @@ function toOverrides(name: string, key: string, value: unknown): KeyOverride[] {
   return [{ key, source, texts: texts as string[], rank: 2 }]
 }
 
+/** A text that is neither `HOST:PORT` nor a multiaddr stays as it is, and is reported later. */
 function multiaddrOf(text: string): string {
   const parsed = parsePeerAddress(cleanText(text))
   return parsed.ok ? formatTcpAddress(parsed.address) : text

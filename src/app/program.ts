@@ -87,6 +87,7 @@ function printNotice(sentences: readonly string[], log: Logger): void {
   else log.info(sentences.join(' '))
 }
 
+/** Applies the memory limit to this process. If it is too low, prints an error and returns undefined. */
 function limitMemory(
   settings: StartSettings,
   log: Logger

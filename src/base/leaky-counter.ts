@@ -24,6 +24,7 @@ export class LeakyCounter {
     return this.#ms
   }
 
+  /** Without `fromMs`, `toMs` is itself the duration to add. */
   add(toMs: number, fromMs = 0): void {
     this.#ms = Math.min(this.#msMax, this.#ms + toMs - fromMs)
   }

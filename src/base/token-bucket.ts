@@ -1,3 +1,4 @@
+/** All amounts are in tokens. */
 export interface TokenBucketOptions {
   readonly perSecond: number
   /** The bucket's capacity. A new bucket is full. */

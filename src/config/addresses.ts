@@ -8,6 +8,7 @@ export interface NodeAddress {
   readonly name: NodeName
   /** The IP address or host name, without a port, at which clients and other nodes reach the machine. */
   readonly host: string
+  /** Of the HTTP port. */
   readonly bindIp: string
   /** The port of the HTTP server. 0 lets the operating system choose one. */
   readonly httpPort: number
@@ -22,6 +23,7 @@ export interface NodeAddress {
   readonly multiaddr: Multiaddr
   /** The addresses at which the node listens for libp2p. */
   readonly listen: readonly Multiaddr[]
+  /** Advertised instead of the listen addresses. Empty unless `network.announce` is set. */
   readonly announce: readonly Multiaddr[]
   /** The node's address from `network.hosts`; announced if `network.announce` is not given. */
   readonly addressInHosts: Multiaddr | undefined

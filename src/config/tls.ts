@@ -28,6 +28,7 @@ export function chooseTls(given: GivenSettings, sectionAt: Origin | undefined, r
   return undefined
 }
 
+/** Undefined if TLS is not configured, and also after reporting that its files cannot be used. */
 export function readTls(
   paths: TlsPaths | undefined,
   readFile: (path: string) => string,

@@ -71,6 +71,7 @@ export class Interpreter {
     return 1024 * this.#lua.c.lua_gc(this.#lua.state, GC.countKib, 0)
   }
 
+  /** Compiles a script without running it. Returns the error, if any. */
   check(text: ByteString, budget: ScriptTimeBudget): ByteString | undefined {
     this.#lua.machine.budget = budget
     const error = this.#load(text)

@@ -101,6 +101,7 @@ export function limitYoungGeneration(heapBudgetBytes: number, hasAmpleMemory: bo
 export const collectionKindOf = (entry: PerformanceEntry): number =>
   ((entry as PerformanceNodeEntry).detail as { readonly kind: number }).kind
 
+/** The capacity of one semi-space of the young generation, and the bytes used in the old one. */
 export function generationSizes(): Pick<CollectionStats, 'youngBytes' | 'oldBytes'> {
   const sizes = { youngBytes: 0, oldBytes: 0 }
   for (const {

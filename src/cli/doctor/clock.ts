@@ -12,6 +12,7 @@ import type { Machine } from './machine.ts'
 const { ok, skipped, warning } = createDiagnosisFactories('clock')
 
 const REQUEST_TIMEOUT_MS = 2000
+/** The skew from which the nodes themselves warn. */
 const SKEW_WARNING_MS = 2000
 export const SET_THE_CLOCK = 'Set the clock, and keep it right with NTP: timedatectl set-ntp true'
 

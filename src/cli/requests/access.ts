@@ -4,6 +4,7 @@ import { createLocalSigner } from './local-signer.ts'
 import type { ArgumentReader } from '../parsing/argument-reader.ts'
 import type { Host } from '../parsing/command.ts'
 
+/** From `GOKEYDB_TOKEN`, or from `--data` or `GOKEYDB_DATA`: the directory whose key signs a proof. */
 export type Access = { readonly token: string } | { readonly directory: string }
 
 /**

@@ -43,6 +43,7 @@ export const drainMsOf = (configuredMs: number | undefined, isAtTerminal: boolea
 export interface StopIo {
   readonly log: Logger
   after(ms: number, body: () => void): void
+  /** Exits at once, with the code for success. */
   exit(): void
   /** Exits the process immediately, with the exit code for failure. */
   fail(reason: string): void

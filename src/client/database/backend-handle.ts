@@ -31,6 +31,7 @@ const PAGE_KEY_COUNT = 1000
 interface PagingOptions {
   /** Gets the error for each lost value, and the scan continues. Without it, the first is thrown. */
   readonly onLost?: ((error: GoKeyDbError) => void) | undefined
+  /** The most keys of one page. */
   readonly pageKeyCount?: number
   /** The most keys of the first page. Later ones grow, so that skipping keys does not cost a request for each. */
   readonly firstKeyCount?: number

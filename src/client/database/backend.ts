@@ -63,6 +63,7 @@ export interface OperationResult {
   /** The key's revision, for `get`, `set`, `expire` and `persist`. */
   readonly revision?: number | undefined
   readonly expiresAtMs?: number | undefined
+  /** For `delete`: whether the key existed. */
   readonly deleted?: boolean | undefined
 }
 

@@ -124,6 +124,7 @@ export class RequestBatcher {
   #requestCount = 0
   #inFlightCount = 0
   #inFlightLength = 0
+  /** The limit of `#load`. */
   #window = 1
   #latencyMsMin = Infinity
   /**

@@ -12,6 +12,7 @@ export class WatchMultiplexer {
   readonly #nodes: NodePool
   readonly #source: EventSource
   #streams: WatchStream[] = []
+  /** The stream that takes new watches. */
   #current: WatchStream | undefined
 
   constructor(nodes: NodePool, source: EventSource) {

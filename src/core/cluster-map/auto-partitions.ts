@@ -19,6 +19,7 @@ export function autoPartitionCount(memberCount: number, replicaCount: number): n
   return Math.min(PARTITION_COUNT_MAX, 2 ** Math.ceil(Math.log2(countMin)))
 }
 
+/** The partition count to split into, or undefined if no split is due. */
 export function autoSplitTarget(map: ClusterMap, memberCount: number): number | undefined {
   if (map.hasAutoPartitions !== true) return undefined
   const count = autoPartitionCount(memberCount, map.replicaCount)

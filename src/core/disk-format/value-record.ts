@@ -30,6 +30,7 @@ export const SEPARATE_STRING_BYTES = 256
 export interface RecordHeader extends Omit<StoredValue, 'value'> {
   /** The checksum of the whole record, with the value. */
   readonly checksum: number
+  /** Of the value alone. */
   readonly sizeBytes: number
 }
 

@@ -77,6 +77,7 @@ export interface EntryOptions {
  * has already decided whether each command may take effect at all.
  */
 export class EntryApplier {
+  /** The partition's newest revision. */
   revision: Revision
   /** The entry's changes for watches. Undefined without the option `listsChanges`. */
   readonly changes: Change[] | undefined

@@ -244,6 +244,7 @@ export class ValueCache {
     this.#trim()
   }
 
+  /** Returns the entry's address. */
   #append(text: string, stored: StoredValue | undefined): number {
     const entryBytes = KEY + text.length + (stored?.value.length ?? 0)
     if (this.#end + entryBytes > this.#start + this.#slabs.length * this.#slabBytes) this.#addSlab()

@@ -25,6 +25,7 @@ interface Probe {
   readonly target: PeerId
   /** The target's generation when the probe began. The result of the probe says nothing about a later process. */
   readonly generation: Generation
+  /** When the ping was last sent. */
   sentMs: number
   /** The number of times that the ping may still be sent again. */
   resendsLeft: number

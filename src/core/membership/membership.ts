@@ -278,6 +278,7 @@ export class Membership {
     ]
   }
 
+  /** For each kind of temporary state, the number of peers that have it. */
   get perPeer(): Readonly<Record<string, number>> {
     return {
       pendingExchanges: this.#exchange.pendingCount,

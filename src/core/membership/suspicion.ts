@@ -5,6 +5,7 @@ import type { MembershipOptions } from './options.ts'
 export interface SuspicionLimits {
   /** How long a suspicion lasts, in ms, once the required number of other nodes (`confirmations`) have confirmed it. */
   readonly minMs: number
+  /** How long an unconfirmed suspicion lasts. */
   readonly maxMs: number
   /** K: the maximum number of confirmations that shorten a suspicion. If K is 0, every suspicion lasts `minMs`. */
   readonly confirmations: number

@@ -13,6 +13,7 @@ import type { Changes, Keyspace } from './storage/keyspace.ts'
 
 export interface BatchConditions {
   readonly forCall: Conditions
+  /** The partition's newest revision. */
   readonly revision: number
   /**
    * The batch runs no further Redis calls once the estimated size of its changes and replies reaches this many bytes.

@@ -84,6 +84,7 @@ export class BatchState implements Source {
   readonly isComplete = true
   readonly generation = 0
   keyCount = 0
+  /** The newest revision that the batch has used. */
   revision: number
   /** The buckets that the current request may access. */
   buckets: Footprint['buckets'] = 'all'

@@ -44,6 +44,7 @@ export class BallastFile {
     return this.#sizeBytes
   }
 
+  /** 0 or negative if the file is complete. */
   get missingBytes(): number {
     return this.fullSizeBytes - this.#sizeBytes
   }

@@ -76,6 +76,7 @@ export class FreeSpaceMeter {
   readonly #reserve: Reserve
   readonly #timer: NodeJS.Timeout
   #space: FileSystemSpace
+  /** As of the last measurement of the free space. */
   #reserveBytes: number
   /** The size of the ballast at the last measurement of the free space. */
   #ballastBytes = 0

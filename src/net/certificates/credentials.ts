@@ -113,6 +113,7 @@ class TlsFileLoader {
     this.errors.push({ file, message: `${WHAT[file]} "${this.paths[file] ?? ''}" ${text}` })
   }
 
+  /** Undefined if the file is not configured, or after adding to `errors` why it cannot be used. */
   load<Parsed extends object>(
     file: TlsFileKind,
     parse: (text: string) => Parsed | string

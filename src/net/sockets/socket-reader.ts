@@ -61,6 +61,7 @@ export class SocketReader {
     if (this.#usesStream) socket.on('data', take)
   }
 
+  /** Whether the input is read into a buffer that other sockets use too. */
   get isShared(): boolean {
     return this.#isShared
   }

@@ -42,6 +42,7 @@ export class FrameTooLongError extends Error {
  */
 export class FrameDecoder {
   readonly #frameBytesMax: number
+  /** How many bytes of the length prefix have arrived. */
   #lengthBytes = 0
   #length = 0
   /** The buffer of the current frame, and how many bytes of that frame have arrived. */

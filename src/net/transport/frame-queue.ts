@@ -2,6 +2,7 @@ import { assert, concatBytes } from '../../base/index.ts'
 import type { ByteParts, Bytes } from '../../base/index.ts'
 import { FRAME_LENGTH_BYTES } from '../../ports/index.ts'
 
+/** The least number of consumed slots at which the array is compacted. */
 const COMPACT_AT = 1024
 
 /**
@@ -51,6 +52,7 @@ export class FrameQueue {
     return true
   }
 
+  /** Returns the number of dropped frames. */
   clear(): number {
     const { count } = this
     this.#frames = []

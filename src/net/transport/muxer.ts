@@ -84,6 +84,7 @@ class MuxedConnection extends WrappedConnection {
   readonly muxer: StreamMuxer
   #isFlushRequested = false
   #framesWhileFull = 0
+  /** By stream id. */
   readonly #allowances = new Map<number, StreamReceiveLimiter>()
   /**
    * The number of streams that the peer has opened since `#countedSinceMs`, not counting those that it has both used

@@ -92,6 +92,7 @@ export interface TransportLimits {
   readonly drainTimeoutMs: number
   /** A snapshot stream is aborted after this many ms without progress. */
   readonly snapshotStallMs: number
+  /** Counts the inbound streams of one connection. */
   readonly snapshotsPerPeerMax: number
   /** Maximum number of inbound snapshot streams of all peers together. */
   readonly snapshotsMax: number

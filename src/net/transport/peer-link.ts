@@ -86,9 +86,11 @@ export class PeerLink implements ChannelHost {
   #lastReachedAddress: string | undefined
   /** The remote address of the last direct connection to the peer, whichever side dialled. */
   #lastSeenAt: Libp2pMultiaddr | undefined
+  /** The connection that `peer-connected` reported. Undefined while the peer is not connected. */
   #announcedConnection: Connection | undefined
   #announcement = 0
   #connectedAtMs = 0
+  /** Whether the connection that ended last was relayed. */
   #wasRelayed = false
   /** The relayed connections that are being replaced by a direct one. */
   readonly #leaving = new Set<Connection>()

@@ -74,6 +74,7 @@ export class ClientLimiter {
   readonly coordinatorRpcs: ResourceBudget
   readonly slice = new TimeSliceScheduler()
   readonly shared = new RequestCoalescer(this.slice)
+  /** The connections that have not been granted access yet, by `addressBlockOf`. */
   readonly anonymous = new FairQueue<string, ConnectionPermit>()
   /** The one record of resource usage that is shared by all clients that have not been authenticated yet. */
   readonly anonymousClient = new ClientUsage(ANONYMOUS.name)

@@ -74,6 +74,7 @@ export class Principal {
     return !NAMES_WITHOUT_CREDENTIALS.includes(this.name)
   }
 
+  /** Whether it has the permission for any key at all. */
   hasPermission(permission: Permission): boolean {
     return this.isAdmin || (permission === 'read' ? this.#readable : this.#writable).length > 0
   }

@@ -1,5 +1,6 @@
 import type { TimeSliceScheduler } from './time-slice.ts'
 
+/** Returns the shared result, or throws its error. */
 export type Outcome<Result> = () => Result
 
 /** Schedules a connection's work in time slices. `ConnectionPermit` implements this interface. */

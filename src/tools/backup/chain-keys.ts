@@ -16,6 +16,7 @@ import { BackupReader } from './reader.ts'
 
 /** How many increments are read side by side. More are merged in groups first, into temporary files. */
 const FAN_IN = 32
+/** How many bytes of keys are sorted in memory. */
 const RUN_BYTES = 16 * MIB
 const PAGE_BYTES = 128 * 1024
 

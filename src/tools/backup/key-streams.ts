@@ -65,6 +65,7 @@ export class KeyDigest {
     this.#hash.update(page)
   }
 
+  /** Finishes the hash. */
   sha256(): string {
     return this.#hash.digest('hex')
   }

@@ -18,6 +18,7 @@ export const isLost = ({ value }: SavedKey): boolean => value === undefined
 /** The keys whose values the cluster had lost when a backup was taken. */
 export class LostKeyList {
   count = 0
+  /** Only the first `LOST_NAMED_MAX`. */
   readonly named: KeyName[] = []
 
   add(keys: readonly KeyName[]): void {

@@ -25,6 +25,7 @@ function deleteAll(key: ByteString, args: Args, context: Context): number {
   return args.filter((each) => context.keys.delete(each)).length
 }
 
+/** Returns whether the key has the new name now. */
 function rename([from = '', to = '']: Args, replaces: boolean, { keys }: Context): boolean {
   if (keys.find(from) === undefined) throw new CommandError(NO_SUCH_KEY)
   if (!replaces && keys.find(to) !== undefined) return false

@@ -14,6 +14,7 @@ export interface ProgramJob {
   readonly program: Program
   readonly source: Pick<Source, 'isComplete' | 'generation' | 'keyCount'>
   readonly conditions: Omit<Conditions, 'isAwaited'>
+  /** The partition's newest revision. */
   readonly revision: number
   readonly time: ProgramTime
   /** Only in a transaction across partitions: the time of each bucket that it has locked. */

@@ -125,6 +125,7 @@ export class ChangeMerger {
     else last.after = after
   }
 
+  /** @param revision the partition's newest revision after the batch */
   buildEffects(revision: number): { keys: KeyEffect[]; trees: Map<Bucket, TreeEffect[]> } {
     const keys = this.#keys.map(({ key, before, after, revisions }) =>
       keyEffect(key, before, after, Buffer.from(revisions.map((each) => revision - each)))

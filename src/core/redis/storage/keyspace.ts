@@ -290,6 +290,7 @@ export class Keyspace {
     this.#replace(key, { type: 'string', revision: this.#revision, expiresAtMs, content: RecordContent.of(value) })
   }
 
+  /** `setString` that keeps the key's expiry. */
   changeString(key: ByteString, value: ByteString): void {
     this.setString(key, value, this.find(key)?.expiresAtMs)
   }
@@ -447,6 +448,7 @@ export class Keyspace {
     this.#useTrees(this.#bucket).collect(count)
   }
 
+  /** Takes the partition's newest revision, and the program's routing bucket. */
   beginProgram(revision: number, bucket: Bucket): void {
     this.#revision = revision + 1
     this.#bucket = bucket
@@ -625,6 +627,7 @@ export class Keyspace {
     return this.#buildChanges(keys, trees, revision)
   }
 
+  /** Returns the partition's newest revision, including the program's changes. */
   #endProgram(): number {
     let isRevised = false
     for (const { trees } of this.#programTrees.values()) isRevised ||= trees.totals.idCount > 0

@@ -165,6 +165,7 @@ export class JobQueue {
     this.#follow(state)
   }
 
+  /** The job must be in no set. */
   putFailed(uid: ByteString, state: JobState, failedMs: number): void {
     const position = state.id === undefined ? undefined : this.lists.append(failedListsOf(state), [uid])
     if (state.isUnhandled) this.lists.insert(UNHANDLED, 0, uid)

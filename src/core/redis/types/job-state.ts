@@ -30,6 +30,7 @@ export interface JobState {
   readonly expiredTokens?: readonly ByteString[] | undefined
   /** Set if the job was removed while it ran. It is deleted when that run ends. */
   readonly isRemoved?: true | undefined
+  /** The message of the last failure. */
   readonly error?: ByteString | undefined
   /** Set from a job's final failure until a run of `onFailed` has committed. A claim then returns it only for that. */
   readonly isUnhandled?: true | undefined

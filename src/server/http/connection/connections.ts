@@ -13,6 +13,7 @@ export const PIPELINED_REQUESTS_MAX = 128
 /** The last request that node:http has read on a connection. Its body may still be arriving. */
 interface NewestRequest {
   readonly isComplete: boolean
+  /** Whether the request has its response. */
   readonly settled: boolean
   abandon(status: number): void
 }

@@ -17,6 +17,7 @@ import { type Fields, type Schema, errorSchema, object } from './schemas.ts'
 export interface ResponseShape {
   readonly description: string
   readonly headers?: Fields
+  /** The schema of the body, by media type. */
   readonly content?: Fields
   /** For a streamed response: the schema of each line or event, for each media type. */
   readonly items?: Fields

@@ -13,6 +13,7 @@ interface ResponseQueue {
 
 /** A request that was read without node:http, and its response. */
 export class FastPathExchange extends BaseExchange {
+  /** Whether the connection is closed after this response. */
   isLast: boolean
   /** The response, once it is known. The queue sends it after the responses to earlier requests. */
   response: HttpResponse | undefined

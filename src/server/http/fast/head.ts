@@ -199,6 +199,7 @@ export class HeadReader {
     this.#sizeBytesMax = sizeBytesMax
   }
 
+  /** A header of the head that was parsed last. */
   header(name: HeaderName): string | undefined {
     const index = indexes[name]
     const end = this.#ends[index]!

@@ -28,6 +28,7 @@ export interface ArrivingRequest extends RequestInfo {
   api: NodeApi
   /** The usage record of the client whose limits the request counts against. It is set by `countAgainstLimits`. */
   readonly client: ClientUsage
+  /** Charges the connection to the client's connection limit and, if `hasRate`, the request to its rate limit. */
   countAgainstLimits(hasRate: boolean): KvErrorDetail | undefined
   /**
    * The value of a header, as node:http gives it, or undefined if the request does not have the header. To read a

@@ -85,6 +85,7 @@ export class BodyQueue {
   readonly #sizeBytesMax: number
   readonly #hasMasters: () => boolean
   readonly #after: After
+  /** Each admitted body counts with its announced size, in bytes. */
   readonly #permits = new Semaphore(
     (held, sizeBytes) => held === 0 || held + sizeBytes <= this.#windowBytes / (this.#isOverloaded ? 2 : 1)
   )

@@ -37,6 +37,7 @@ export function clientOf(session: Session, nowMs = performance.now()): NamedClie
   }
 }
 
+/** A client without a token is the user `default`. */
 export const userOf = (principalName: string): string => (principalName.startsWith('(') ? 'default' : principalName)
 
 /** Formats one line of `CLIENT LIST`, without the line break. */

@@ -39,6 +39,7 @@ export interface Write {
  * monotonic clock.
  */
 export class WriteBudget {
+  /** How many connections have writes in flight. */
   writerCount = 0
   readonly #targetMs: number
   #costMax = COST_MIN

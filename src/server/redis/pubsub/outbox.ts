@@ -29,6 +29,7 @@ export class OutboxManager {
   heldBytes = 0
   /** How many subscribers were disconnected for being too slow, since the start. */
   disconnectCount = 0
+  /** The outboxes that have unsent chunks. */
   readonly behind = new Set<SubscriberOutbox>()
   readonly statistics: RedisStatistics
   readonly #gate: Authenticator

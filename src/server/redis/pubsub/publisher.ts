@@ -56,6 +56,7 @@ export class Publisher {
    * they must wait for have their replies.
    */
   #readyOrder = -1
+  /** The `PUBLISH` commands in flight. */
   #begunCount = 0
   /** Whether publishing is paused, because a message of a committed script or transaction is still in flight. */
   #isThrottled = false

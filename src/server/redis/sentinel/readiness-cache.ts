@@ -20,6 +20,7 @@ const SURVEY_WAIT_MS = 200
 export interface ClusterReadiness {
   /** This node's own member record. Undefined while the node is starting. */
   readonly self: MemberReport | undefined
+  /** Ready and not leaving. */
   readonly isServing: boolean
   /** The other members that are ready and not leaving, by name. */
   readonly ready: readonly MemberReport[]

@@ -17,6 +17,7 @@ export interface Server {
 
 export interface SourceOptions extends Selection {
   readonly stdin: AsyncIterable<Buffer>
+  /** An idle timeout. */
   readonly timeoutMs: number
   /** The PEM certificates of the CAs that verify a TLS server. They replace the system's CAs. */
   readonly ca?: string | undefined
