@@ -54,8 +54,8 @@ export class WriteScheduler {
   }
 
   /**
-   * To be called when a writer has data, or without one when there is room. Writing starts at the end of this tick, so that everything from this tick is
-   * sent together.
+   * To be called when a writer has data, or without one when there is room. Writing starts at the end of this tick, so
+   * that everything from this tick is sent together.
    */
   request(writer?: Writer): void {
     if (writer !== undefined) this.#writers[writer.priority].add(writer)

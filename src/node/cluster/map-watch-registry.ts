@@ -135,8 +135,7 @@ export class MapWatchRegistry {
 
   /**
    * Builds the response to a node that is long-polling for a newer cluster map.
-   * @param responses a cache of the responses built in this call of `#respond`, keyed by the epoch that the watcher already
-   * has
+   * @param responses those built in this turn, by the epoch that the watcher has
    * @returns the response, or undefined if the watcher has to keep waiting
    */
   #buildResponse(

@@ -50,7 +50,7 @@ export class Surveyor {
       cost: 'own',
       nextId: createIdGenerator(new Prng(`${node.options.seed}/surveys`).uint32()),
       everyMs: RETRY_EVERY_MS,
-      startMode: 'at-tick',
+      startMode: 'deferred',
       callback: ({ wantsReported }, _from, reply) => reply(surveyResponse(view(), wantsReported))
     })
   }

@@ -34,7 +34,7 @@ suite('calls between nodes', ({ test }) => {
   test('are retried with one id until their deadline, on the schedule of their kind', () => {
     expect.is(historyOf('at-once', Infinity), '7 at 0, opened, over at 250')
     expect.is(historyOf('at-once', 200), '7 at 0, opened, 7 at 200, over at 250')
-    expect.is(historyOf('at-tick', 200), 'opened, 7 at 0, 7 at 200, over at 250')
+    expect.is(historyOf('deferred', 200), 'opened, 7 at 0, 7 at 200, over at 250')
     expect.is(historyOf('in-rounds', 200), 'opened, 7 at 0, 7 at 200, over at 400')
   })
 

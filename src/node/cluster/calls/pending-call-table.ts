@@ -8,11 +8,11 @@ export interface Schedule<Kept extends Call = Call> {
   /**
    * When the first attempt of a call is made:
    * - `at-once`: when the call is opened.
-   * - `at-tick`: when the timers next run.
+   * - `deferred`: when the timers next run.
    * - `in-rounds`: all pending calls are attempted together, in rounds. Opening a call makes a round due.
    * Deadlines are only noticed in a round.
    */
-  readonly startMode: 'at-once' | 'at-tick' | 'in-rounds'
+  readonly startMode: 'at-once' | 'deferred' | 'in-rounds'
   /** Called before each round, even if no call is pending. */
   readonly beforeRound?: (nowMs: number) => void
   /** Selects calls to abort before their deadlines. It is checked in every turn. */

@@ -363,8 +363,9 @@ export class Gateway implements RequestOwner {
    */
   route(nowMs: number): void {
     this.#nowMs = nowMs
-    if (!this.hasWork) return
     this.#rerouted = false
+    if (!this.hasWork && this.#idle.length === 0) return
+    this.hasWork = true
     this.#deadlines.expire(nowMs, (request) => {
       if (this.busy.renew(request, nowMs)) this.#deadlines.add(request)
       else this.#abort(request, 'the deadline passed')
