@@ -141,6 +141,19 @@ const value = (id: number, text: string): KvResponseMessage => ({
 })
 
 suite('a gateway', ({ test }) => {
+  test('asks for only one turn after it has rejected a query', () => {
+    const fixture = new GatewayFixture(1)
+    const { gateway } = fixture
+    const options = { timeoutMs: 5000 }
+    gateway.admission.close()
+    expect.is(
+      gateway.query(bucketOf(Buffer.from('k')), { kind: 'head' }, options, () => {}, 0),
+      undefined
+    )
+    fixture.route()
+    expect.not(gateway.wantsTurn)
+  })
+
   test('ignores a response to a request of an earlier process (sim seed "net 45")', () => {
     const before = new GatewayFixture(1)
     const late = before.get().request.id
