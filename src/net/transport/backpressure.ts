@@ -10,7 +10,7 @@ import type { Chunks } from './frame-decoder.ts'
 /**
  * Maximum bytes passed to the muxer in one send. Together with the muxer's 12-byte header and the authentication tag,
  * they fill exactly one message of the Noise encryption protocol.
- * A higher value would need two Noise messages; lowering it to 16 KiB costs 30–40 % of the throughput
+ * A higher value would need two Noise messages; a lower one costs throughput
  * (`docs/internals/measurements.md`, "Message batching").
  */
 export const CHUNK_BYTES = 65_519 - 12

@@ -39,7 +39,7 @@ export interface TransportLimits {
    * In larger clusters, where a node only watches a few neighbours, each node needs about 25, and more for replication.
    * When a cluster is first formed, all N nodes in its configuration file join through the same seed node and connect
    * to each other. For a minute, each node then has N - 1 connections, or twice as many if all nodes dial each other at
-   * the same time. Each connection costs 36–56 KB (`docs/internals/measurements.md`, "Connection cost").
+   * the same time. Each connection costs tens of KB (`docs/internals/measurements.md`, "Connection cost").
    */
   readonly connectionsMax: number
   /**

@@ -29,7 +29,7 @@ const TIMER_SLACK_MS = 1000
 /**
  * For this many ms after its start, a node does not dial the nodes that the configuration file lists after it, but
  * waits for them to dial it. Otherwise two nodes that are started together would open two connections to each other,
- * and opening a connection takes 10–40 ms (`docs/internals/measurements.md`, "Connection cost").
+ * and opening a connection is costly (`docs/internals/measurements.md`, "Connection cost").
  */
 const DIAL_WAIT_MS = 2000
 /** Milliseconds between two attempts to find members whose addresses are unknown, while other members are connected. */
