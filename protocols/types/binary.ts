@@ -136,6 +136,14 @@ export class Writer {
    * present.
    */
   uint(field: number, value: number): this {
+    const at = this.#length
+    // Most fields have a tag and a value of one byte each.
+    if (field >= 1 && field < 16 && (value & 0x7f) === value && at + 2 <= this.#buffer.length) {
+      this.#buffer[at] = (field << 3) | WIRE_VARINT
+      this.#buffer[at + 1] = value
+      this.#length = at + 2
+      return this
+    }
     this.#tag(field, WIRE_VARINT)
     return this.varint(value)
   }
@@ -307,7 +315,7 @@ export class Reader {
 
   uint(): number {
     if (this.#wireType !== WIRE_VARINT) throw new DecodeError(`expected a varint, wire type ${this.#wireType}`)
-    return this.varint()
+    return this.#at < this.#end && this.#bytes[this.#at]! < 0x80 ? this.#bytes[this.#at++]! : this.varint()
   }
 
   /** Reads a boolean. Any varint except 0 is true, as in every protobuf reader. */

@@ -66,7 +66,8 @@ const isCount = (value: number): boolean => Number.isSafeInteger(value) && value
  * avoids `assert`, whose message would be built on every call.
  */
 function count<Id>(name: string, value: number): Id {
-  if (!isCount(value)) throw new AssertionError(`${name} must be a safe non-negative integer, got ${value}`)
+  if (!Number.isSafeInteger(value) || value < 0)
+    throw new AssertionError(`${name} must be a safe non-negative integer, got ${value}`)
   return value as Id
 }
 

@@ -51,7 +51,7 @@ export const snapshotMutants: readonly Mutant[] = [
     breaks: 'an old replica stays until the new one is complete',
     file: 'src/node/partitions/replicas/replica/replica-lifecycle.ts',
     find: "this.#enter({ kind: 'held', index: toLogIndex(index - 1) })",
-    replace: "this.#phase = { kind: 'remains' }",
+    replace: "this.phase = { kind: 'remains' }",
     scenario: 'slave-back-after-merge',
     seedsMax: 100
   },

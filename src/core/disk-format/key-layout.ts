@@ -169,10 +169,11 @@ export const sessionKey = (partition: PartitionId, peer: PeerId): Buffer =>
 /** The key of the log record whose first entry has `firstIndex`. */
 export function logKey(partition: PartitionId, firstIndex: LogIndex): Buffer {
   const key = Buffer.allocUnsafe(13)
-  key[0] = KEY_PREFIX.log
-  key.writeUInt32BE(partition, 1)
-  key.writeUInt32BE(Math.floor(firstIndex / 0x100000000), 5)
-  key.writeUInt32BE(firstIndex % 0x100000000, 9)
+  const fields = new DataView(key.buffer, key.byteOffset, key.length)
+  fields.setUint8(0, KEY_PREFIX.log)
+  fields.setUint32(1, partition)
+  fields.setUint32(5, Math.floor(firstIndex / 0x100000000))
+  fields.setUint32(9, firstIndex % 0x100000000)
   return key
 }
 

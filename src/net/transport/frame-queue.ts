@@ -82,9 +82,9 @@ export class FrameQueue {
       const frame = this.#frames[this.#head]
       assert(frame !== undefined, 'a measured frame is there')
       if (this.#headTaken === 0) {
-        const prefix = Buffer.allocUnsafe(FRAME_LENGTH_BYTES)
-        at += prefix.writeUInt32BE(frame.length)
-        parts.push(prefix)
+        const { length } = frame
+        parts.push(Uint8Array.of(length >>> 24, length >>> 16, length >>> 8, length))
+        at += FRAME_LENGTH_BYTES
         this.#headTaken = FRAME_LENGTH_BYTES
       }
       const from = this.#headTaken - FRAME_LENGTH_BYTES

@@ -14,10 +14,11 @@ export interface MapEpoch {
 
 /** The newest cluster map that this node knows, in memory and on disk, and the last changes that led to it. */
 export class LocalMapStore {
+  /** Only this class sets it. */
+  map: ClusterMap | undefined
   readonly history = new MapHistory()
   readonly #commit: GroupCommit
   readonly #stored: (map: ClusterMap) => void
-  #map: ClusterMap | undefined
   /** Whether a write of the newest map is already scheduled for the next storage batch. */
   #isStoreDue = false
 
@@ -27,13 +28,9 @@ export class LocalMapStore {
     this.#stored = stored
   }
 
-  get map(): ClusterMap | undefined {
-    return this.#map
-  }
-
   /** Initializes this store with a cluster map that is already on disk, so nothing is written. */
   begin(map: ClusterMap): void {
-    this.#map = map
+    this.map = map
     this.history.begin(map.epoch)
   }
 
@@ -44,17 +41,17 @@ export class LocalMapStore {
    * took several commands
    */
   take(map: ClusterMap, command: MapCommand | undefined): void {
-    const before = this.#map
+    const before = this.map
     if (command !== undefined && before !== undefined && map.epoch === before.epoch + 1)
       this.history.add(command, before)
     else this.history.begin(map.epoch)
-    this.#map = map
+    this.map = map
     if (this.#isStoreDue) return
     this.#isStoreDue = true
     let newest = map
     this.#commit.atClose(() => {
       this.#isStoreDue = false
-      newest = this.#map ?? map
+      newest = this.map ?? map
       this.write(newest)
     })
     this.#commit.afterUrgentFlush(() => {
@@ -76,7 +73,7 @@ export class LocalMapStore {
    * another version of the program.
    */
   follow(after: Epoch, commands: readonly MapCommand[]): readonly MapEpoch[] | undefined {
-    let map = this.#map
+    let map = this.map
     if (map === undefined || after > map.epoch || (after === map.epoch && commands.length === 0)) return undefined
     const epochs: MapEpoch[] = []
     for (const command of commands.slice(map.epoch - after)) {

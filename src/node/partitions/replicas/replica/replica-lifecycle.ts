@@ -54,7 +54,8 @@ export class ReplicaLifecycle {
   hasLaggingCandidate = false
   /** Unless this is Infinity, no entry is applied before this time (`../DESIGN.md`, "Partial disk failures"). */
   applyAtMs = Infinity
-  #phase: Phase
+  /** Only this class sets it. */
+  phase: Phase
   readonly #replica: Replica
   readonly #group: ReplicationGroup
   readonly #parts: ReplicaParts
@@ -75,21 +76,17 @@ export class ReplicaLifecycle {
     this.#parts = parts
     this.#listener = listener
     this.#silenceMsMax = silenceMsMax
-    if (!boot.installing) this.#phase = { kind: 'running' }
+    if (!boot.installing) this.phase = { kind: 'running' }
     // A replica that waits for a snapshot but already has keys inherited them from a local replica that missed a split
     // (`SplitMergeHandler.keepSplitOff`). These keys stay readable.
-    else if (replica.machine.keyCount > 0) this.#phase = { kind: 'held', index: boot.appliedIndex }
-    else this.#phase = { kind: boot.hasRemains === true ? 'remains' : 'blank' }
-  }
-
-  get phase(): Phase {
-    return this.#phase
+    else if (replica.machine.keyCount > 0) this.phase = { kind: 'held', index: boot.appliedIndex }
+    else this.phase = { kind: boot.hasRemains === true ? 'remains' : 'blank' }
   }
 
   #enter(next: Phase): void {
-    const { kind } = this.#phase
+    const { kind } = this.phase
     assert(NEXT[kind].includes(next.kind), `a replica does not go from the phase ${kind} to ${next.kind}`)
-    this.#phase = next
+    this.phase = next
   }
 
   /**
@@ -97,7 +94,7 @@ export class ReplicaLifecycle {
    * @param keepsState if true, it keeps using its old state until the snapshot is complete
    */
   offerSnapshot(from: MemberId, header: SnapshotHeader, keepsState: boolean, nowMs: number): boolean {
-    const { kind, failure } = this.#phase
+    const { kind, failure } = this.phase
     if (failure !== undefined || kind === 'repairing' || kind === 'repaired') return false
     if (this.#group.needsLearnerSnapshot && this.#group.configuration.learners.includes(from))
       return keepsState && this.#offerLearnerSnapshot(header, nowMs)
@@ -125,7 +122,7 @@ export class ReplicaLifecycle {
    * @returns false if the snapshot is no longer needed, so the old state stays
    */
   abandonState(header: SnapshotHeader, nowMs: number): boolean {
-    if (this.#phase.failure !== undefined || !this.#touch().discardStateForSnapshot(header, nowMs)) return false
+    if (this.phase.failure !== undefined || !this.#touch().discardStateForSnapshot(header, nowMs)) return false
     this.forgetState()
     return true
   }
@@ -150,7 +147,7 @@ export class ReplicaLifecycle {
    * it.
    */
   snapshotFailed(): void {
-    if (this.#phase.failure === undefined) this.#parts.schedule.touch(this.#replica)
+    if (this.phase.failure === undefined) this.#parts.schedule.touch(this.#replica)
   }
 
   /**
@@ -158,7 +155,7 @@ export class ReplicaLifecycle {
    * master is heard from, reading the old state is retried.
    */
   failState(reason: string): void {
-    if (this.#phase.failure !== undefined || this.#group.isInstalling) return
+    if (this.phase.failure !== undefined || this.#group.isInstalling) return
     this.#discardState()
     this.#requestResync(reason, this.#replica.nowMs + REREAD_EVERY_MS)
   }
@@ -178,13 +175,13 @@ export class ReplicaLifecycle {
    * repaired, the replica applies its log again, starting from the state on disk.
    */
   stopAt(record: UnreadableRecord): void {
-    if (this.#phase.failure !== undefined || this.#group.isInstalling) return
+    if (this.phase.failure !== undefined || this.#group.isInstalling) return
     if (this.#replica.isReceiving) return this.failState(record.message)
     this.#enter({ kind: 'repairing', rereadAtMs: this.#replica.nowMs + REREAD_EVERY_MS })
     this.#discardState()
     this.#parts.commit.afterBatch(this.#replica.writer.stateBatch, () => {
       this.#replica.repairs.repair(record, record.message, 'write', ({ kind }) => {
-        const phase = this.#phase
+        const phase = this.phase
         if (phase.kind !== 'repairing') return
         this.#replica.nowMs = this.#parts.node.turn.nowMs
         if (kind !== 'changed' || !this.#resyncBackoff.mayResumeAfter(record, this.#replica.nowMs))
@@ -204,7 +201,7 @@ export class ReplicaLifecycle {
 
   /** Tries to continue from the state on the disk, if that is due. */
   reread(nowMs: number): void {
-    const phase = this.#phase
+    const phase = this.phase
     if (nowMs >= this.applyAtMs) this.applyAtMs = Infinity
     if (phase.rereadAtMs === undefined || nowMs < phase.rereadAtMs) return
     phase.rereadAtMs = nowMs + REREAD_EVERY_MS
@@ -248,7 +245,7 @@ export class ReplicaLifecycle {
       index
     })
     this.#replica.writer.store()
-    if (this.#phase.failure === undefined) this.#enter({ kind: 'held', index: toLogIndex(index - 1) })
+    if (this.phase.failure === undefined) this.#enter({ kind: 'held', index: toLogIndex(index - 1) })
     this.#touch().discardState(this.#replica.nowMs)
     // This replica could not execute a split or merge, so this node's replica of the other partition involved is stale.
     // Rerun `ReplicaSet.start`, so that requests stop going to it.
@@ -257,8 +254,8 @@ export class ReplicaLifecycle {
 
   /** If the replica is held, lets it retry the split or merge. That is skipped if it still cannot be executed. */
   endHold(): void {
-    if (this.#phase.kind !== 'held') return
-    this.#touch().restoreState(this.#phase.index, this.#replica.nowMs)
+    if (this.phase.kind !== 'held') return
+    this.#touch().restoreState(this.phase.index, this.#replica.nowMs)
     this.#enter({ kind: 'running' })
   }
 
@@ -273,7 +270,7 @@ export class ReplicaLifecycle {
     })
     this.#replica.writer.store()
     this.stop(reason)
-    if (this.#phase.kind === 'stopped') this.#phase.hasKeys = this.#replica.machine.slice !== undefined
+    if (this.phase.kind === 'stopped') this.phase.hasKeys = this.#replica.machine.slice !== undefined
   }
 
   /**
@@ -286,19 +283,19 @@ export class ReplicaLifecycle {
       reason
     })
     const responder = new DamagedReplica(this.#replica.partition, this.#group)
-    this.#halt({ kind: 'damaged', failure: reason, wasBlank: this.#phase.kind === 'blank', responder, boot })
+    this.#halt({ kind: 'damaged', failure: reason, wasBlank: this.phase.kind === 'blank', responder, boot })
   }
 
   /** Stops this replica until the process starts again. */
   stop(reason: string): void {
-    const phase = this.#phase
+    const phase = this.phase
     if (phase.failure === undefined) this.#halt(this.#stopped(reason))
     else if (phase.kind === 'damaged')
       this.#enter({ kind: 'stopped', failure: phase.failure, wasBlank: phase.wasBlank, hasKeys: false })
   }
 
   #stopped(failure: string): Stopped {
-    const phase = this.#phase
+    const phase = this.phase
     if (phase.failure !== undefined) return { ...phase, failure }
     return { kind: 'stopped', failure, wasBlank: phase.kind === 'blank', hasKeys: false }
   }
@@ -334,7 +331,7 @@ export class ReplicaLifecycle {
   deleteLog(): HardState {
     const { term, vote } = this.#group
     const hardState =
-      this.#phase.kind === 'damaged' ? this.#phase.responder.hardState : { term, vote, commitIndex: toLogIndex(0) }
+      this.phase.kind === 'damaged' ? this.phase.responder.hardState : { term, vote, commitIndex: toLogIndex(0) }
     this.#replica.records.deleteLog(hardState)
     return hardState
   }
