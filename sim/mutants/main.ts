@@ -79,6 +79,12 @@ async function run(
   const simulators = Array.from({ length: jobs }, () => new SimulatorProcess(planted.env))
   const alarms = new Map<string, string>()
   try {
+    // One mutant that no longer compiles breaks the whole program, and all others would seem to survive.
+    const probe = await simulators[0]!.run({ scenario: undefined, from: 1, count: 1 })
+    if (probe.kind === 'unfinished') {
+      process.stdout.write(`the program with all mutants does not run; try --check: ${probe.reason}\n`)
+      return FAILED
+    }
     const controlSeconds = await runControl(new BaselineRunner(simulators[0]!, alarms), controlSeeds)
     const bar = new MutantProgressBar(mutants.length)
     const outcomes: Outcome[] = []

@@ -60,7 +60,8 @@ export const longPauseMutants: readonly Mutant[] = [
     ...CLOCK,
     id: 'pause-measured-by-the-monotonic-clock',
     about: 'A node overlooks a pause that its monotonic clock has missed.',
-    find: 'timeMs - this.#sampledMs > PAUSE_MS_MIN',
-    replace: 'this.#sampledMs < Infinity && nowMs - this.#sampleAtMs > PAUSE_MS_MIN'
+    find: 'timeMs - this.#sampledMs > PAUSE_MS_MIN\n    if (wasPaused && this.#time.testTimeMs === undefined) this.#staleUntilMs = nowMs + BACKLOG_MS\n    this.#sampledMs = timeMs',
+    replace:
+      'nowMs - this.#sampledMs > PAUSE_MS_MIN\n    if (wasPaused && this.#time.testTimeMs === undefined) this.#staleUntilMs = nowMs + BACKLOG_MS\n    this.#sampledMs = nowMs'
   }
 ]
