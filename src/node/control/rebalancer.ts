@@ -111,10 +111,9 @@ export class Rebalancer {
     this.file = new ConfigEditProposer(node, this.settings)
     this.poller = new CoordinatorPoller(node, this.#plans, recentWrites)
     this.client = new CoordinatorClient(node, this.#changes, this.#plans)
-    // These run on their timers alone.
-    new ClusterVersionRaiser(node, calls)
-    new LeaveCanceller(node, coordinator)
-    new StartCountProposer(node, this.settings)
+    new ClusterVersionRaiser(node, calls).start()
+    new LeaveCanceller(node, coordinator).start(timers)
+    new StartCountProposer(node, this.settings).start()
     updateZones(node, this.#changes)
     timers.poll((nowMs) => {
       const lateMs = Math.max(0, nowMs - commit.flushDueMs)

@@ -90,10 +90,9 @@ export function createStore(
     ...transactions.busyPartitions
   ]
   const receivedRequests = new PeerRequestHandler(needs, scanCursors, exportRegistry, blocked, busyPartitions)
-  // These three run on their timers alone.
-  new ExpiryIndexReader(needs)
-  new GarbageCollector(context)
-  new ExpiryReaper(needs, new WatchedKeysRpc(needs, calls, watches))
+  new ExpiryIndexReader(needs).start()
+  new GarbageCollector(context).start()
+  new ExpiryReaper(needs, new WatchedKeysRpc(needs, calls, watches)).start()
   const parts: StoreParts = {
     context,
     gateway,

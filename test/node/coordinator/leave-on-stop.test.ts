@@ -104,7 +104,7 @@ suite('a process that leaves the cluster when it is stopped', ({ test }) => {
       proposeMap: ({ kind }: { kind: string }) => kind !== 'stay' || cancelledMs.push(nowMs) > 0
     }
     const node = fakeContext({ replicas: { system }, health: { hasEnded: () => false, isPresent: () => false } })
-    new LeaveCanceller(node, fake({ validator: { isNeeded: () => false } }))
+    new LeaveCanceller(node, fake({ validator: { isNeeded: () => false } })).start(node.timers)
     for (; nowMs <= 12_000; nowMs += 500) {
       isCoordinating = nowMs >= 10_000
       node.timers.run(nowMs)

@@ -40,14 +40,17 @@ export class ClusterVersionRaiser {
     this.#clusterVersions = node.cluster.clusterVersions
     calls.on('cluster-version-request', FROM_MEMBERS, ({ promise }, from) => this.#request(from, promise))
     calls.on('cluster-version-reply', FROM_MEMBERS, (reply, from) => this.#reply(from, reply))
-    node.timers.poll((nowMs) => {
-      if (this.#timer.dueMs === Infinity && this.#raisableMap !== undefined) this.#timer.start(nowMs)
-    })
     this.#timer = node.timers.add('raise the cluster version', (nowMs) => {
       const map = this.#raisableMap
       if (map === undefined) return this.#responses.clear()
       this.#timer.start(nowMs + CHECK_EVERY_MS)
       this.#check(map, clusterVersionOf(map) + 1)
+    })
+  }
+
+  start(): void {
+    this.#node.timers.poll((nowMs) => {
+      if (this.#timer.dueMs === Infinity && this.#raisableMap !== undefined) this.#timer.start(nowMs)
     })
   }
 

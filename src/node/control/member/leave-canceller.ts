@@ -4,6 +4,7 @@ import type { MemberHealth } from '../../cluster/index.ts'
 import type { SystemPartition } from '../../partitions/index.ts'
 import type { ControlContext } from '../context.ts'
 import type { Coordinator } from '../coordinator/coordinator.ts'
+import type { Timers } from '../../timers.ts'
 
 /** Milliseconds between two checks for requests to leave the cluster that have to be cancelled. */
 const CHECK_EVERY_MS = 500
@@ -29,11 +30,14 @@ export class LeaveCanceller {
   /** The time at which this node became the coordinator, or undefined if it is not the coordinator. */
   #sinceMs: number | undefined
 
-  constructor({ replicas, health, log, timers }: ControlContext, coordinator: Coordinator) {
+  constructor({ replicas, health, log }: ControlContext, coordinator: Coordinator) {
     this.#system = replicas.system
     this.#health = health
     this.#coordinator = coordinator
     this.#log = log
+  }
+
+  start(timers: Timers): void {
     timers.every('cancel leaves', CHECK_EVERY_MS, (nowMs) => this.#check(nowMs))
   }
 

@@ -19,21 +19,23 @@ export class StartCountProposer {
 
   constructor(node: ControlContext, rpc: CoordinatorRpc<'settings'>) {
     const { partitions } = node.options.origin
-    // An edit of the file is proposed by `ConfigEditProposer`.
-    const isEdited = node.boot.node.edits?.some(({ setting }) => setting === 'partitions') === true
     this.#node = node
-    let isWaiting = typeof partitions === 'number' && !isEdited
-    node.timers.poll((nowMs) => {
-      if (!isWaiting || node.cluster.selfMember === undefined) return
-      isWaiting = false
-      this.#timer.start(nowMs)
-    })
     this.#timer = node.timers.add('propose the number of partitions', (nowMs) => {
       if (typeof partitions !== 'number' || node.cluster.map?.hasAutoPartitions !== true) return
       this.#timer.start(nowMs + RETRY_MS)
       rpc.request({ file: undefined, startPartitionCount: partitions }, RETRY_MS, nowMs, (response) => {
         if (response !== undefined) this.#onResponse(response, partitions)
       })
+    })
+  }
+
+  /** Proposes the number as soon as this node is a member. */
+  start(): void {
+    const { boot, cluster, timers } = this.#node
+    // An edit of the file is proposed by `ConfigEditProposer`.
+    if (boot.node.edits?.some(({ setting }) => setting === 'partitions') === true) return
+    timers.poll((nowMs) => {
+      if (this.#timer.firedMs === -Infinity && cluster.selfMember !== undefined) this.#timer.start(nowMs)
     })
   }
 

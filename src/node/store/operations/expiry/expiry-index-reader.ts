@@ -37,11 +37,15 @@ export class ExpiryIndexReader {
 
   constructor(node: StoreContext) {
     this.#node = node
+    this.#timer = node.timers.add('read the expiry index', () => this.#readNext())
+  }
+
+  start(): void {
+    const node = this.#node
     node.timers.every('check the expiry index', CHECK_EVERY_MS, (nowMs) => {
       for (const queue of node.replicas.queues.all()) if (queue.machine.counts.expiryBytes > 0) this.#waiting.add(queue)
       if (this.#waiting.size > 0 && !this.#isReading) this.#timer.startBy(nowMs)
     })
-    this.#timer = node.timers.add('read the expiry index', () => this.#readNext())
   }
 
   #readNext(): void {

@@ -108,13 +108,17 @@ export class ExpiryReaper {
   constructor(node: StoreContext, watched: WatchedKeysRpc) {
     this.#node = node
     this.#watched = watched
-    const { timers, time, options } = node
+    const { timers } = node
+    this.#checkTimer = timers.every('look for expired keys', CHECK_EVERY_MS, (nowMs) => this.#check(nowMs))
+    this.#stepTimer = timers.add('remove expired keys', (nowMs) => this.#step(nowMs))
+  }
+
+  start(): void {
+    const { timers, time, options } = this.#node
+    timers.every('forget sessions', sessionKeptMsOf(options.tuning), (nowMs) => this.#forget(nowMs))
     timers.poll((nowMs) => {
       if (time.testTimeMs !== this.#checkedTestTimeMs) this.#checkTimer.start(nowMs)
     })
-    this.#checkTimer = timers.every('look for expired keys', CHECK_EVERY_MS, (nowMs) => this.#check(nowMs))
-    this.#stepTimer = timers.add('remove expired keys', (nowMs) => this.#step(nowMs))
-    timers.every('forget sessions', sessionKeptMsOf(options.tuning), (nowMs) => this.#forget(nowMs))
   }
 
   /**

@@ -30,6 +30,9 @@ export class GarbageCollector {
   constructor(node: CallContext) {
     this.#node = node
     this.#timer = node.timers.add('collect garbage', (nowMs) => this.#collect(nowMs))
+  }
+
+  start(): void {
     this.#timer.start(0, DEFERRABLE)
   }
 
