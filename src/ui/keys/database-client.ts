@@ -3,7 +3,7 @@
  * `..`.
  */
 import { asApiError, readEvents, requestJson } from '../api/index.ts'
-import { type Bytes, fromJson, fromText, percentEncode } from './bytes.ts'
+import { type Bytes, fromJson, fromText, percentEncode, VALUE_BYTES_MAX } from './bytes.ts'
 import type { CollectionType, Command, Reply } from './collections.ts'
 import type { KeyFilter, SearchPage } from './key-search.ts'
 import { ABOVE_ALL_KEYS, type Change, type Scan } from './key-tree.ts'
@@ -130,8 +130,15 @@ export class DatabaseClient {
   }
 
   /** Executes all commands or none. With `check`, only if that key exists, or only if it does not. */
-  write(commands: readonly Command[], check?: { key: Bytes; exists: boolean }): Promise<Written> {
-    const checks = check && [{ ...named(check.key), present: check.exists }]
+  async write(commands: readonly Command[], check?: { key: Bytes; exists: boolean }): Promise<Written> {
+    let checks: object[] | undefined = check && [{ ...named(check.key), present: check.exists }]
+    if (check && commands[0]?.[0] === 'EXPECT' && commands.flat().join('').length > VALUE_BYTES_MAX / 2) {
+      // The old value and the new one may not fit into one request. So the key's revision stands in for the old one.
+      const [verdict, revision] = await this.send([commands[0], ['REVISION', check.key]], { isRead: true })
+      if (verdict !== 'OK') return { unexpected: 0 }
+      checks = [{ ...named(check.key), revision }]
+      commands = commands.with(0, ['EXISTS', check.key]) // keeps the indexes of the others
+    }
     return this.send(commands, { checks, rollback: true }).then(
       (replies) => ({ replies: replies.map(decodeReply) }),
       failedCondition

@@ -78,13 +78,13 @@ export function EditElement(props: Props): JSX.Element {
 }
 
 export function RemoveElement(props: Props): JSX.Element {
-  const { database, open, began, kind, onEnd } = props
-  const { conflict, commit } = useEdit(props, useElementSubject(props))
+  const { database, open, kind, onEnd } = props
+  const { seen, conflict, commit } = useEdit(props, useElementSubject(props))
   const remove = async ({ element }: Seen): Promise<boolean> => {
     const { replies } = await database.write(kind.remove(open.key, element!), { key: open.key, exists: true })
     return replies?.at(-1) === 1
   }
-  const { name, value } = began.element!
+  const { name, value } = seen.element!
   return (
     <FormDialog
       title={`Remove this ${kind.noun}?`}

@@ -1,7 +1,7 @@
 /** The one rule for every edit of a key: it is written only if what the user saw is still there (`../DESIGN.md`). */
 import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { useAbortable, useStore } from '../api/index.ts'
+import { asApiError, useAbortable, useStore } from '../api/index.ts'
 import { announce, Button, Notice } from '../parts/index.ts'
 import type { Element } from './collections.ts'
 import type { DatabaseClient, Stored } from './database-client.ts'
@@ -35,6 +35,8 @@ export interface EditProps {
 }
 
 export interface Edit {
+  /** What the user saw at first, or has accepted since. */
+  readonly seen: Seen
   /** Tells the user of a conflict, and asks for a decision. Nothing may be committed while there is one. */
   readonly conflict: JSX.Element | undefined
   /** @param write must make `seen` a condition of the write itself, and resolve to whether that held */
@@ -50,6 +52,7 @@ export function useEdit({ open, began, refresh, onEnd }: EditProps, subject: Sub
   const [seen, setSeen] = useState(began)
   const [changed, setChanged] = useState<Seen>()
   const [isWriting, setWriting] = useState(false)
+  const [mayBeWritten, setMayBeWritten] = useState(false)
   const read = async (): Promise<Seen> => {
     const { stored } = open.state.value
     const element = seen.element ?? began.element
@@ -77,17 +80,22 @@ export function useEdit({ open, began, refresh, onEnd }: EditProps, subject: Sub
       await refresh()
       announce(done)
       onEnd(true)
+    } catch (thrown) {
+      if (asApiError(thrown).detail['outcome'] === 'unknown') setMayBeWritten(true)
+      throw thrown
     } finally {
       setWriting(false)
     }
   }
-  if (changed === undefined) return { conflict: undefined, commit }
+  if (changed === undefined) return { seen, conflict: undefined, commit }
   const isGone = subject.identify(changed) === undefined
   const accept = (event: MouseEvent): void => {
     setSeen(changed)
     setChanged(undefined)
+    setMayBeWritten(false)
     ;(event.target as HTMLElement).closest('form')?.querySelector<HTMLElement>('[type=submit]')?.focus()
   }
+  const effect = hasDraft ? 'while you were editing it. Your edit is not saved.' : 'meanwhile, so nothing was done.'
   const conflict = (
     <>
       <Notice tone="critical">
@@ -95,7 +103,7 @@ export function useEdit({ open, began, refresh, onEnd }: EditProps, subject: Sub
           {changed.stored === undefined
             ? 'The key was deleted or has expired'
             : `The ${subject.noun} was ${isGone ? 'removed' : 'changed'}`}{' '}
-          {hasDraft ? 'while you were editing it. Your edit is not saved.' : 'meanwhile, so nothing was done.'}
+          {mayBeWritten ? 'meanwhile, perhaps by your own attempt.' : effect}
         </p>
         {hasDraft ? (
           <div class="row">
@@ -114,5 +122,5 @@ export function useEdit({ open, began, refresh, onEnd }: EditProps, subject: Sub
       )}
     </>
   )
-  return { conflict, commit }
+  return { seen, conflict, commit }
 }

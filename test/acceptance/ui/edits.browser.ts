@@ -148,6 +148,45 @@ browserSuite('edits beside other clients', ({ before, after, test }, open) => {
     await tab.page.unrouteAll({ behavior: 'wait' })
   })
 
+  test('a field of 5 MiB is replaced by another such value, unless it has changed', async () => {
+    const [old, mine] = [Buffer.alloc(5 << 20, 0xff), Buffer.alloc(5 << 20, 0xfe)]
+    await other.run('HSET', 'files', 'photo', { base64: old.toString('base64') })
+    const tab = await edit('files', 'photo')
+    await tab.page.locator('[type=file]').setInputFiles({ name: 'photo', mimeType: 'image/png', buffer: mine })
+    await overtakeWrite(tab, () => other.run('HSET', 'files', 'photo', { base64: old.toString('base64', 1) }))
+    await button(tab, 'Save').click()
+    await expectText(tab, 'The field was changed while')
+    expect.is(await other.run('HSTRLEN', 'files', 'photo'), old.length - 1)
+    await keepAndSave(tab, 'in its place')
+    expect.ok(((await other.run('HGET', 'files', 'photo')) as { base64: string }).base64 === mine.toString('base64'))
+  })
+
+  test('an edit whose response was lost is not said to be unsaved', async () => {
+    await other.run('HSET', 'order', 'state', 'open')
+    const tab = await edit('order', 'open')
+    tab.allow(/net::ERR_FAILED/)
+    await tab.page.route('**/v1/commands', async (route) => {
+      if (!route.request().postData()?.includes('rollback')) return route.continue()
+      await route.fetch()
+      await route.abort()
+    })
+    await save(tab, 'paid')
+    await expectText(tab, 'not known whether the change was made')
+    await expectText(tab, /The field was changed/)
+    expect.match(await tab.page.getByRole('main').innerText(), 'changed meanwhile, perhaps by your own attempt.')
+    await tab.page.unrouteAll({ behavior: 'wait' })
+  })
+
+  test('the removal of a list element that was replaced names the one that it removes', async () => {
+    await other.run('RPUSH', 'tasks', 'wash', 'cook')
+    const tab = await openKey('tasks')
+    await press(tab, 'wash', 'Remove')
+    await other.run('LPOP', 'tasks')
+    await dialogButton(tab, 'Continue anyway').click()
+    await dialogButton(tab, 'Continue anyway').waitFor({ state: 'detached' })
+    expect.match(await tab.page.getByRole('dialog').innerText(), 'cook cannot be brought back')
+  })
+
   test('of two tabs that set an expiry, the second is told', async () => {
     await other.set(0, 'lease', 'v')
     const [first, second] = [await openKey('lease'), await openKey('lease')]

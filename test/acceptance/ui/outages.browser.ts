@@ -63,7 +63,7 @@ browserSuite('the web UI during outages', ({ before, beforeEach, after, test }, 
         deleting.page.waitForRequest((request) => request.method() === 'DELETE')
       ])
       const [saved, deleted] = [
-        await editing.watchFor(/Saved the field|Your edit is not saved|not known|may have/),
+        await editing.watchFor(/Saved the field|Your edit is not saved|your own attempt|not known|may have/),
         await deleting.watchFor(/Deleted [\d,]+ keys|not known|may have/)
       ]
       const pid = cluster.pidOf(master)
