@@ -176,7 +176,7 @@ export function* safetyFindings(
       code: 'no_tolerance',
       severity: 'warning',
       what: 'Only two nodes are left, so one more failure can stop the cluster.',
-      next: 'No node can take the missing replicas. Add one.'
+      next: 'No node can take the missing replicas. Add one. To stay at two, set cluster.replicas to 2 in the configuration file of a node, and restart it.'
     }
   }
   const working = new Set(

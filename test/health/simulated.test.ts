@@ -12,8 +12,10 @@ import {
 } from '../../src/health/index.ts'
 import { bucketOf } from '../../src/core/placement/index.ts'
 import type { MasterNews } from '../../src/ports/index.ts'
+import { namedOrigin } from '../../sim/world/identities.ts'
 import type { World } from '../../sim/world/world.ts'
 import { expect, suite } from '../harness.ts'
+import { leave } from '../node/recovery-scenario.ts'
 import { actualMasters, requestScaling, startGrownCluster, waitForPlanEnd, writeKeys } from '../node/scaling-world.ts'
 import { factsOf } from './states.ts'
 
@@ -135,6 +137,22 @@ suite('the overview of simulated nodes', ({ test }) => {
     expect.is(codesOf(await overviewAt(world, 'b')), 'warning member_dead no_tolerance')
     world.network.heal()
     await world.run(30_000)
+    expect.is(codesOf(await overviewAt(world, 'a')), 'ok')
+  })
+
+  test('warns when two nodes are left of three, and is ok again after the edit that it advises', async () => {
+    const world = await startGrownCluster('shrunk', 'abc', 1)
+    world.lose('c')
+    await world.run(20_000)
+    expect.is(await leave(world, 'a', 'c'), undefined)
+    await world.run(10_000)
+    const overview = await overviewAt(world, 'a')
+    expect.is(codesOf(overview), 'warning no_tolerance')
+    expect.match(overview.health.findings[0]!.next, 'cluster.replicas')
+    world.crash('b', 'nothing')
+    world.node('b').origin = namedOrigin(['a', 'b'], { partitions: 1, replicas: 2 })
+    world.start('b')
+    await world.run(20_000)
     expect.is(codesOf(await overviewAt(world, 'a')), 'ok')
   })
 
