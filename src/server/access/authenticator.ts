@@ -106,6 +106,10 @@ export class Authenticator {
     this.#options = { trusts, own, timeMs, verify }
   }
 
+  get hasTokens(): boolean {
+    return (this.#node.accessList()?.tokens?.length ?? 0) > 0
+  }
+
   /**
    * Returns the client's principal, or the reason for rejecting it. A token takes precedence over a certificate. Both
    * apply even where none is required, so that their restrictions can be tested locally.

@@ -33,7 +33,7 @@ export interface AuthFixture {
 }
 
 interface Options {
-  readonly trusts?: 'local' | 'none'
+  readonly trusts?: 'first-token' | 'local' | 'none'
   readonly quota?: ClientQuota
   readonly requestsMax?: number
   readonly redis?: Partial<RedisOptions>
@@ -59,7 +59,7 @@ export async function withAuth(
     }
   }
   const members = node.accessList()?.members ?? []
-  const gate = new Authenticator({ accessList: () => ({ members, tokens }) }, log, {
+  const gate = new Authenticator({ accessList: () => ({ members, ...(tokens.length > 0 && { tokens }) }) }, log, {
     ...options.gate,
     trusts,
     limits: new ClientLimiter({ quota, requestsMax })

@@ -287,9 +287,18 @@ suite('tokens over HTTP', ({ test }) => {
     }))
 
   test('a wrong token is rejected on this machine too, in both parsers', () =>
-    withAuth({ trusts: 'local' }, async ({ send }) => {
+    withAuth({ trusts: 'local' }, async ({ grant, send }) => {
+      grant('web', { write: ['*'] })
       for (const request of ['GET /get?key=a', 'HEAD /get?key=a']) expect.match(await send(request, 'wrong'), /^401/)
     }))
+
+  for (const trusts of ['local', 'first-token'] as const)
+    test(`a cluster without tokens ignores the bearer token of a local proxy or scraper (${trusts})`, () =>
+      withAuth({ trusts }, async ({ send }) => {
+        for (const request of ['GET /status', 'PUT /v1/kv/a'])
+          expect.match(await send(request, 'eyJhbGciOiJSUzI1NiJ9.e30.c2ln'), /^20/, request)
+        expect.match(await send('GET /status', 'gkdb_wrong'), /^401/)
+      }))
 
   test('a dry run of a plan needs an administrator, and the running plan does not', () =>
     withAuth({}, async ({ grant, send, node }) => {

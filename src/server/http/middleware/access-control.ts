@@ -42,8 +42,9 @@ export class AccessControl implements Middleware {
     const { method, path, caller } = request
     const need = this.#requiredPermissionOf(method, path)
     const secret = parseBearerToken(request.header('authorization'))
-    // A token that is not the cluster's is wrong, or was meant for a proxy. Neither client is trusted as a local one.
-    const principal = this.#gate.identify(caller, { secret, isForwarded: request.isForwarded || secret !== undefined })
+    // Without any tokens in the cluster, one of another format is meant for something else, such as a proxy.
+    const isForwarded = request.isForwarded || (secret !== undefined && this.#gate.hasTokens)
+    const principal = this.#gate.identify(caller, { secret, isForwarded })
     if (!(principal instanceof Principal)) {
       if (need === 'nothing') return undefined
       if (principal.code === 'unauthorized') this.#gate.recordRejection(caller.address)
