@@ -416,7 +416,7 @@ export class VirtualTransport implements Transport, EndOwner {
   }
 
   hangUp(peerId: PeerId): void {
-    // Close in a later simulation event, so that frames that the node sends in the current iteration of its main loop
+    // Close in a later simulation event, so that frames that the node sends in the current turn
     // are still delivered, as in the real transport.
     this.events.after(0, () => {
       for (const end of [...(this.#peers.get(peerId)?.ends ?? [])]) end.close('closed by this node')

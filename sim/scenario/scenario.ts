@@ -57,7 +57,7 @@ export interface Scenario {
    */
   readonly segments: SegmentSetup | undefined
   /**
-   * The delay in µs from when a node gets work to do until a turn (iteration) of its main loop begins. The turn also
+   * The delay in µs from when a node gets work to do until a turn begins. The turn also
    * handles the inputs that arrive in the meantime.
    */
   readonly turnUs: number

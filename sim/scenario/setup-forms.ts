@@ -249,7 +249,7 @@ export const expectation: Kind<Expectation> = {
 }
 
 /**
- * The default of `Scenario.turnUs`, in µs. This is the delay from when a node gets work to do until its main loop runs.
+ * The default of `Scenario.turnUs`, in µs. This is the delay from when a node gets work to do until its turn.
  * `World`, which runs the simulated nodes, has the same default for its option `turnUs`.
  */
 export const TURN_US_DEFAULT = 20

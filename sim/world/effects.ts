@@ -17,7 +17,7 @@ import type {
 
 /**
  * Counts the side effects of a process (disk batches, frames, streams, responses to clients), and crashes the process
- * after a given number of them. So a crash can happen between any two effects of one main loop iteration, whose
+ * after a given number of them. So a crash can happen between any two effects of one turn, whose
  * remaining effects then never take place.
  */
 export class CrashCountdown {
@@ -27,7 +27,7 @@ export class CrashCountdown {
 
   /**
    * @param crash ends the simulated process once it has had its allowed number of side effects. Called once, in the
-   * middle of a main loop iteration
+   * middle of a turn
    */
   constructor(crash: () => void) {
     this.#crash = crash

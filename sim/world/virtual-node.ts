@@ -43,7 +43,7 @@ export interface NodeEnvironment {
   departed(node: VirtualNode): void
 }
 
-/** One process of a node. `NodeDriver` is the production code under test: the main loop of a node. */
+/** One process of a node. `NodeDriver` is the production code under test: a node's driver. */
 interface Process {
   readonly driver: NodeDriver
   readonly transport: VirtualTransport
@@ -116,7 +116,7 @@ export class VirtualNode implements Machine {
   /** Memory is not simulated, but a test can set `isShort` to signal a shortage. */
   readonly memory = { isShort: false }
   /**
-   * The class that implements the main loop when this simulated node next starts. A test may replace it with a
+   * The class that implements the driver when this simulated node next starts. A test may replace it with a
    * subclass, for example to record the inputs.
    */
   Driver: typeof NodeDriver = SimulatedDriver

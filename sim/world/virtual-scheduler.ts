@@ -3,11 +3,11 @@ import type { EventQueue } from '../kernel/event-queue.ts'
 import type { NodeClock } from './node-clock.ts'
 
 /**
- * On a slow machine, each turn (iteration) of a node's main loop takes this many µs, multiplied by `Machine.slowness`.
+ * On a slow machine, each turn takes this many µs, multiplied by `Machine.slowness`.
  */
 const TURN_COST_US = 50
 /**
- * When a turn (iteration) of a node's main loop ends, the node's next deadline should be in the future. If more than
+ * When a turn ends, the node's next deadline should be in the future. If more than
  * this many turns in a row leave it in the past, the node is in a busy loop. On a real machine, that would use a whole
  * core.
  */
@@ -17,7 +17,7 @@ const OVERDUE_TURNS_MAX = 200
 export interface Machine {
   readonly clock: NodeClock
   /**
-   * How many times slower than normal the machine is. At 1 (normal), the turns (iterations) of a node's main loop take
+   * How many times slower than normal the machine is. At 1 (normal), the turns take
    * no virtual time.
    */
   slowness: number
@@ -26,7 +26,7 @@ export interface Machine {
 }
 
 /**
- * Schedules the turns (iterations) of one process's main loop in virtual time. A turn begins a little after it was
+ * Schedules the turns of one process in virtual time. A turn begins a little after it was
  * requested, and also handles the inputs that arrive in the meantime. On a slow or paused machine, a turn begins later.
  */
 export class VirtualScheduler implements Scheduler {
@@ -42,7 +42,7 @@ export class VirtualScheduler implements Scheduler {
   #overdueTurns = 0
 
   /**
-   * @param run runs one turn (iteration) of the node's main loop, at the time that the node's clock shows. It does
+   * @param run runs one turn, at the time that the node's clock shows. It does
    * nothing once the process has ended
    */
   constructor(events: EventQueue, machine: Machine, turnUs: number, run: (nowMs: number) => void) {
@@ -103,7 +103,7 @@ export class VirtualScheduler implements Scheduler {
     const { nowUs } = this.#events
     const { pausedUntilUs, slowness, clock } = this.#machine
     if (nowUs < pausedUntilUs) {
-      // The machine was paused after this turn of the main loop was requested, so the turn is postponed until the pause
+      // The machine was paused after this turn was requested, so the turn is postponed until the pause
       // ends.
       this.#events.after(pausedUntilUs - nowUs, this.#turn)
       return

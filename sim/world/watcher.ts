@@ -24,7 +24,7 @@ export interface Watcher {
   /** A frame has reached the node. */
   onDelivered(atUs: number, node: string, from: string, channel: ChannelName, payload: Uint8Array): void
   /**
-   * Called after each turn (iteration of a node's main loop). `reports` is a function, because creating the partition
+   * Called after each turn. `reports` is a function, because creating the partition
    * reports is expensive.
    */
   onTurnEnded(atUs: number, node: string, reports: () => readonly PartitionReport[]): void

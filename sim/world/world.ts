@@ -31,7 +31,7 @@ import type { Watcher } from './watcher.ts'
 export { VirtualNode } from './virtual-node.ts'
 
 /**
- * The delay in µs from when a node gets work to do until a turn (iteration) of its main loop begins. The turn also
+ * The delay in µs from when a node gets work to do until a turn begins. The turn also
  * handles the inputs that arrive in the meantime.
  */
 const TURN_US = 20

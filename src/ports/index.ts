@@ -1,5 +1,5 @@
 /**
- * The interfaces between a node and its surroundings. The node's main loop (the driver) uses a disk, a transport and a
+ * The interfaces between a node and its surroundings. The node's driver uses a disk, a transport and a
  * scheduler. It calls them synchronously, and learns the outcome of writes and messages from later inputs or callbacks.
  * In production, they are implemented with LevelDB and libp2p, and in the simulator with a virtual disk and network.
  * The other files define a node's options and inputs, and the requests that it serves.

@@ -48,7 +48,7 @@ export const MEMORY_BUDGETS = {
   trackedChangesBytesMax: { least: 8 * MIB, most: 64 * MIB },
   requestsMax: { least: 2000, most: 10_000 },
   /**
-   * The bytes that reads may return in one iteration of the main loop. Kept low: writing 4 MiB as JSON takes some 20
+   * The bytes that reads may return in one turn. Kept low: writing 4 MiB as JSON takes some 20
    * ms, for which all other requests wait.
    */
   turnReadBytesMax: { least: 2 * MIB, most: 4 * MIB },

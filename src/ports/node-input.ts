@@ -8,7 +8,7 @@ import type { StoreCall } from './store-api.ts'
 import type { TransportInput } from './transport.ts'
 
 /**
- * All inputs of a node. The node's main loop handles them in the order of arrival. One turn handles all that are
+ * All inputs of a node. The node's driver handles them in the order of arrival. One turn handles all that are
  * waiting.
  */
 export type NodeInput =
@@ -98,7 +98,7 @@ export type InstallCompletion =
   | { readonly kind: 'records-stored'; readonly stream: number }
 
 /**
- * An API call (one of the methods in `CALLS`), queued as an input for the node's main loop. These calls are infrequent:
+ * An API call (one of the methods in `CALLS`), queued as an input for the node's driver. These calls are infrequent:
  * a few per minute, from operators and monitoring systems.
  */
 export type CallInput = ApiCall & {

@@ -1,4 +1,4 @@
-/** The event loop, as far as the node's main loop needs it. */
+/** The event loop, as far as the node's driver needs it. */
 export interface Scheduler {
   /**
    * Runs one turn soon, after the I/O events that are already waiting. Further requests before that turn have no

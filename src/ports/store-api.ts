@@ -455,7 +455,7 @@ type Call<Name, Argument, Response> = Argument & {
 }
 
 /**
- * A call of a `StoreApi` method, as an event for the node's main loop: the method's name, its arguments and its
+ * A call of a `StoreApi` method, as an event for the node's driver: the method's name, its arguments and its
  * callback.
  */
 export type StoreCall =

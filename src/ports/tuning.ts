@@ -173,7 +173,7 @@ const MEMORY_TUNING = {
    */
   snapshotInstallsMax: 8,
   /**
-   * Bytes of values that reads may return in one turn of the main loop. Further reads wait for the next turn, so that
+   * Bytes of values that reads may return in one turn. Further reads wait for the next turn, so that
    * the responses so far are sent first.
    */
   turnReadBytesMax: 4 * 1024 * 1024,

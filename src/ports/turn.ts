@@ -1,8 +1,8 @@
 import type { NodeInput } from './node-input.ts'
 
-/** The current turn, as the node's components see it. The main loop, `NodeDriver`, implements this interface. */
+/** The current turn, as the node's components see it. `NodeDriver` implements this interface. */
 export interface Turn {
-  /** The monotonic time of the current turn of the node's main loop, in ms. */
+  /** The monotonic time of the current turn, in ms. */
   readonly nowMs: number
   /** Whether the node is stopping and accepts no new requests from other nodes. */
   readonly isStopping: boolean
