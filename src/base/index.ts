@@ -1,5 +1,4 @@
 export * from '../../protocols/types/index.ts'
-export * from './append-to.ts'
 export * from './backoff.ts'
 export * from './batching-rule.ts'
 export * from './binary-heap.ts'

@@ -1,4 +1,4 @@
-import { appendTo, Backoff, exponentialDelays } from '../../../base/index.ts'
+import { Backoff, exponentialDelays } from '../../../base/index.ts'
 import type { MemberId, PartitionId } from '../../../base/index.ts'
 import type { ClusterMap, GroupPlacement, MapPartition } from '../../../../protocols/cluster/index.ts'
 import type { AvailabilityTracker } from '../../cluster/index.ts'
@@ -226,7 +226,7 @@ export class AvoidedMembers {
     if (failure === undefined) {
       const backoff = new Backoff(exponentialDelays(BACKOFF_MS.first, BACKOFF_MS.max))
       failure = { cause, subject, backoff, sinceMs: nowMs, reportedMs: nowMs, isResolved: false }
-      appendTo(this.#failures, member, failure)
+      this.#failures.getOrInsert(member, []).push(failure)
     }
     if (!this.#isInBackoff(failure, nowMs)) {
       failure.backoff.recordFailure(nowMs)

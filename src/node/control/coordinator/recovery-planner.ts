@@ -1,5 +1,5 @@
 import type { BucketRange, MemberId, PartitionId, Term } from '../../../base/index.ts'
-import { appendTo, SYSTEM_PARTITION, toTerm } from '../../../base/index.ts'
+import { SYSTEM_PARTITION, toTerm } from '../../../base/index.ts'
 import { nextPartitionId } from '../../../core/cluster-map/index.ts'
 import { recoveryTerm } from '../../../core/replication/index.ts'
 import type {
@@ -29,7 +29,7 @@ export class RecoveryPlanner {
   /** @param reported the replicas that each remaining member has */
   constructor(reported: Iterable<readonly [MemberId, readonly GroupReplica[]]>) {
     for (const [member, replicas] of reported) {
-      for (const replica of replicas) appendTo(this.#byPartition, replica.partition, { ...replica, member })
+      for (const replica of replicas) this.#byPartition.getOrInsert(replica.partition, []).push({ ...replica, member })
     }
     for (const [partition, replicas] of this.#byPartition) {
       const [newest] = replicas

@@ -1,4 +1,3 @@
-import { appendTo } from '../../../base/index.ts'
 import type { MemberId, PartitionId } from '../../../base/index.ts'
 import {
   goalOf,
@@ -131,7 +130,8 @@ export class ReplicaPlacer {
       // receives the replica. So the move is left out of `arriving`, and that member may receive other partitions.
       if (this.#lacksAbleVoters(partition.id)) return
       for (const member of partition.replicas)
-        if (!hasDesiredRole(placement, rolesOf(partition.replicas), member)) appendTo(arriving, member, index)
+        if (!hasDesiredRole(placement, rolesOf(partition.replicas), member))
+          arriving.getOrInsert(member, []).push(index)
     })
     const stalled = new Set(
       partitions.flatMap((partition, index) => (busy.has(index) && this.#isStalled(partition) ? [index] : []))

@@ -1,4 +1,4 @@
-import { appendTo, Backoff, exponentialDelays, MIB, firstIdOf } from '../../../base/index.ts'
+import { Backoff, exponentialDelays, MIB, firstIdOf } from '../../../base/index.ts'
 import type { Bucket, BucketRange, MemberId, PeerId } from '../../../base/index.ts'
 import { memberById, partitionAt } from '../../../core/cluster-map/index.ts'
 import {
@@ -302,7 +302,8 @@ export class RecordRepairer implements RecordRepairs {
       const needsMembers = this.#tryLocally(job, nowMs)
       bytes += sizeOf(job)
       if (needsMembers)
-        for (const peer of this.#attempt(job, id, nowMs)) appendTo(requests, peer, { bucket: job.bucket, key: job.key })
+        for (const peer of this.#attempt(job, id, nowMs))
+          requests.getOrInsert(peer, []).push({ bucket: job.bucket, key: job.key })
     }
     for (const [peer, records] of requests) this.#node.outbox.kv(peer, { kind: 'records-request', id, records })
   }

@@ -1,12 +1,4 @@
-import {
-  appendTo,
-  assert,
-  compareKeys,
-  DecodeError,
-  Semaphore,
-  toBucket,
-  unlessUndecodable
-} from '../../../base/index.ts'
+import { assert, compareKeys, DecodeError, Semaphore, toBucket, unlessUndecodable } from '../../../base/index.ts'
 import type { Bucket, BucketRange, Revision } from '../../../base/index.ts'
 import {
   DATA_KEY_OVERHEAD_BYTES,
@@ -211,7 +203,7 @@ export class RangeReader {
 function collectUnflushed(writeBuffer: FrozenState['writeBuffer'], reads: readonly BucketRead[]): Unflushed[][] {
   const found = reads.map((read) => ({ read, writes: [] as Unflushed[] }))
   const byBucket = new Map<Bucket, typeof found>()
-  for (const each of found) appendTo(byBucket, each.read.bucket, each)
+  for (const each of found) byBucket.getOrInsert(each.read.bucket, []).push(each)
   for (const { read, writes } of found)
     for (const block of writeBuffer.blocksOf(read.bucket))
       block.forEachRecord((key, stored) => {

@@ -1,4 +1,4 @@
-import { appendTo, toRevision } from '../../../base/index.ts'
+import { toRevision } from '../../../base/index.ts'
 import type { Bucket } from '../../../base/index.ts'
 import type { Change, ChangeSpan } from '../../../../protocols/kv/index.ts'
 import { deliver } from './delivery.ts'
@@ -173,7 +173,8 @@ export class CatchUpScheduler {
     if (this.#all.size === 1 || changes.some(({ kind }) => kind === 'cleared')) return () => changes
     const byTarget = new Map<ReadonlySet<Watch>, Change[]>()
     for (const change of changes)
-      for (const watches of this.#index.matching(change.database, change.key)) appendTo(byTarget, watches, change)
+      for (const watches of this.#index.matching(change.database, change.key))
+        byTarget.getOrInsert(watches, []).push(change)
     const byWatch = new Map<Watch, readonly Change[]>()
     for (const [watches, own] of byTarget)
       for (const watch of watches) byWatch.set(watch, byWatch.has(watch) ? changes : own)

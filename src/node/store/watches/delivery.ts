@@ -1,7 +1,6 @@
 /**
  * Turns a consecutive run of key changes into watch events, and delivers each event to the watches on the changed keys.
  */
-import { appendTo } from '../../../base/index.ts'
 import type { BucketRange } from '../../../base/index.ts'
 import { collectionTypeOf } from '../../../../protocols/kv/index.ts'
 import type { Change, ChangeSpan } from '../../../../protocols/kv/index.ts'
@@ -78,7 +77,7 @@ function changesByWatch(
 ): Map<Watch, Change[]> {
   const byWatch = new Map<Watch, Change[]>()
   for (const [at, change] of event.entries()) {
-    for (const watches of found[at] ?? []) for (const watch of watches) appendTo(byWatch, watch, change)
+    for (const watches of found[at] ?? []) for (const watch of watches) byWatch.getOrInsert(watch, []).push(change)
   }
   return byWatch
 }

@@ -1,4 +1,3 @@
-import { appendTo } from '../../../base/index.ts'
 import type { Bucket, KvErrorDetail, PartitionId } from '../../../base/index.ts'
 import { partitionAt } from '../../../core/cluster-map/index.ts'
 import type { ClusterMap } from '../../../../protocols/cluster/index.ts'
@@ -41,7 +40,7 @@ export class HeadRevisionReader {
   }
 
   request(scope: BucketSet, done: HeadCallback): void {
-    appendTo(this.#waiting, scope, done)
+    this.#waiting.getOrInsert(scope, []).push(done)
     this.#isDue = true
   }
 

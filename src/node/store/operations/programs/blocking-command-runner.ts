@@ -1,4 +1,4 @@
-import { appendTo, overloaded } from '../../../../base/index.ts'
+import { overloaded } from '../../../../base/index.ts'
 import type { Bucket, KvErrorDetail, Revision } from '../../../../base/index.ts'
 import { bucketOf } from '../../../../core/placement/index.ts'
 import { bytesOf, encodeReply, NO_ARRAY } from '../../../../core/redis/index.ts'
@@ -130,7 +130,7 @@ export class BlockingCommandRunner {
 
   #divideWait({ database, keys }: BlockingRequest): Wait[] {
     const byBucket = new Map<Bucket, ByteString[]>()
-    for (const key of keys) appendTo(byBucket, bucketOf(bytesOf(key), database), key)
+    for (const key of keys) byBucket.getOrInsert(bucketOf(bytesOf(key), database), []).push(key)
     return Array.from(byBucket, ([bucket, own]) => this.#createWait(bucket, own))
   }
 

@@ -1,5 +1,5 @@
 /** Helper functions for comparing and combining key ranges (`KeySpan`) in scans. */
-import { compareKeys } from '../../../../base/index.ts'
+import { prefixEnd, compareKeys } from '../../../../base/index.ts'
 import type { KeySpan } from '../../../../../protocols/kv/index.ts'
 import type { ScanRequest } from '../../../../ports/index.ts'
 
@@ -13,18 +13,6 @@ function successorOf(key: Uint8Array): Uint8Array {
   return next
 }
 
-/**
- * The least key that is greater than all keys with this prefix. Undefined if there is none, because the prefix has no
- * byte below 0xFF.
- */
-function endOfPrefix(prefix: Uint8Array): Uint8Array | undefined {
-  const at = prefix.findLastIndex((byte) => byte !== 0xff)
-  if (at === -1) return undefined
-  const end = Buffer.from(prefix.subarray(0, at + 1))
-  end[at] = prefix[at]! + 1
-  return end
-}
-
 const above = (span: KeySpan, from: Uint8Array): KeySpan =>
   compareKeys(from, span.from) > 0 ? { from, to: span.to } : span
 const below = (span: KeySpan, to: Uint8Array): KeySpan =>
@@ -32,7 +20,7 @@ const below = (span: KeySpan, to: Uint8Array): KeySpan =>
 
 /** The keys that have a request's prefix and lie between its bounds. */
 export function spanOf({ prefix = NO_BYTES, lower, upper }: Pick<ScanRequest, 'prefix' | 'lower' | 'upper'>): KeySpan {
-  let span: KeySpan = { from: prefix, to: endOfPrefix(prefix) }
+  let span: KeySpan = { from: prefix, to: prefixEnd(prefix) }
   if (lower !== undefined) span = above(span, lower.isIncluded ? lower.key : successorOf(lower.key))
   if (upper !== undefined) span = below(span, upper.isIncluded ? successorOf(upper.key) : upper.key)
   return span
