@@ -376,7 +376,7 @@ class ScenarioRun {
     const idle = this.#options.isStrict === true ? this.#idleSteps.explain(this.#scenario) : []
     for (const text of idle) this.#violate('no-idle-step', text)
     if (bounds !== undefined)
-      for (const text of findExceededBounds(bounds, summarize(timeline()).total)) this.#violate('expectation', text)
+      for (const text of findExceededBounds(bounds, summarize(timeline()))) this.#violate('expectation', text)
   }
 
   async #pauseLong(): Promise<void> {

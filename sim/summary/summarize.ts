@@ -33,7 +33,12 @@ export interface Phase extends Figures {
 export interface Summary {
   readonly phases: readonly Phase[]
   readonly total: Figures
+  /** The figures of `total` whose outage had not ended when the scenario did, so that they say too little. */
+  readonly unfinished: ReadonlyArray<keyof Figures>
 }
+
+/** A shorter outage at the end of a scenario may be only a request in flight. */
+const UNFINISHED_US_MIN = 1_000_000
 
 interface Boundary extends Pick<Phase, 'id' | 'step' | 'nodes'> {
   readonly atUs: number
@@ -54,7 +59,14 @@ export function summarize(timeline: Timeline): Summary {
     outageMs: longestMs(writeOutages, fromUs, toUs),
     readOutageMs: longestMs(readOutages, fromUs, toUs)
   })
+  const unfinished = [
+    ...(isUnfinished(writeOutages, scenario.durationUs) ? (['outageMs'] as const) : []),
+    ...(isUnfinished(readOutages, scenario.durationUs) ? (['readOutageMs'] as const) : [])
+  ]
   const boundaries = findBoundaries(timeline)
+  // Otherwise the requests that only the final healing lets succeed would count as successes during the fault.
+  if (unfinished.length > 0)
+    boundaries.push({ id: 'end', atUs: scenario.durationUs, step: 'end, still in the outage', nodes: [] })
   const phases = boundaries.map(({ atUs, ...boundary }, index): Phase => {
     const toUs = boundaries[index + 1]?.atUs ?? Infinity
     const failed = endedIn(atUs, toUs).filter(({ outcome }) => outcome !== 'succeeded')
@@ -66,7 +78,13 @@ export function summarize(timeline: Timeline): Summary {
       failedAt: sortedNames(failed.flatMap(({ through }) => through ?? []))
     }
   })
-  return { phases, total: figuresOf(0, Infinity) }
+  return { phases, total: figuresOf(0, Infinity), unfinished }
+}
+
+/** Whether the longest outage lasts until the end. */
+function isUnfinished(outages: readonly Outage[], endUs: number): boolean {
+  const leastUs = outages.reduce((us, { fromUs, toUs }) => Math.max(us, toUs - fromUs), UNFINISHED_US_MIN)
+  return outages.some(({ fromUs, toUs }) => toUs === endUs && toUs - fromUs >= leastUs)
 }
 
 export const sortedNames = (names: readonly string[]): string[] =>

@@ -95,7 +95,7 @@ suite('the summary of a scenario', ({ test }) => {
     const broken = (bounds: string): string[] => {
       const scenario = read(`expect: {${bounds}}`)
       expect.equal(read(writeScenario(scenario)), scenario)
-      return findExceededBounds(scenario.expect.bounds!, summarize(timeline(2200)).total)
+      return findExceededBounds(scenario.expect.bounds!, summarize(timeline(2200)))
     }
     expect.equal(
       broken('succeeded-min: 3, rejected-max: 1, unknown-max: 1, median-max: 4ms, slowest-max: 1s, outage-max: 1200ms'),
@@ -115,6 +115,17 @@ suite('the summary of a scenario', ({ test }) => {
         'read-outage-max is 9s, but no request has measured it'
       ]
     )
+  })
+
+  test('neither passes an outage that outlasts the scenario, nor counts what the healing lets succeed in it', () => {
+    const summary = summarize({ ...timeline(0), requests: [write(0, 2), write(1200, 4100)] })
+    expect.equal(
+      summary.phases.slice(1).map(({ step, succeeded }) => `${step.slice(0, 12)} ${succeeded}`),
+      ['pause: {node 0', 'end of pause 0', 'end, still i 1']
+    )
+    expect.equal(findExceededBounds({ outageUsMax: 9_000_000 }, summary), [
+      'outage-max is 9s, but the scenario ended 2800ms into an outage'
+    ])
   })
 
   test('is a table and a graph in the report, where failures stand out and text stays text', () => {
