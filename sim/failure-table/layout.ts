@@ -23,6 +23,8 @@ export interface Layout {
 export class LayoutError extends Error {}
 
 const FETCH_TIMEOUT_MS = 5000
+const DAY_MS = 86_400_000
+const LONG_TIMES = ['deadRememberedMs', 'replaceAfterMs', 'splitAfterMs', 'planStallMsMax', 'scrubIntervalMs'] as const
 
 /** @throws {LayoutError} */
 export function readLayout(file: string): Layout {
@@ -42,8 +44,13 @@ export function readLayout(file: string): Layout {
     partitions: partitions === 'auto' ? autoPartitionCount(nodes.length, replicas) : partitions,
     groups: groups?.map(({ master, slaves }) => [master, ...slaves]),
     replicas,
-    tuning: buildNodeTuning(tuning)
+    tuning: capLongTimes(buildNodeTuning(tuning))
   }
+}
+
+/** A file may give weeks where a scenario takes at most a day. No failure of the table lasts that long. */
+function capLongTimes(tuning: NodeTuning): NodeTuning {
+  return { ...tuning, ...Object.fromEntries(LONG_TIMES.map((name) => [name, Math.min(tuning[name], DAY_MS)])) }
 }
 
 /**

@@ -95,6 +95,12 @@ suite('the table of failures', ({ test }) => {
     expect.equal(row!.cutOff, ['a'])
   })
 
+  test('takes a file whose times are longer than a scenario allows', async () => {
+    const times = ['dead_remembered', 'replace_after', 'split_after', 'scrub_interval'].map((key) => `${key}_ms: 604800000`)
+    const [first] = await planFailures(layoutOf(`${group()}\ntuning: {${times.join(', ')}}`), '1')
+    expect.is(read(first!.source).tuning.replaceAfterMs, 86_400_000)
+  })
+
   test('has a row for each machine with several nodes, as a scenario file', async () => {
     const failures = await planFailures(layoutOf(`${group('b', 'c')}\nnetwork: {hosts: {a: h1, b: h2, c: h2}}`), '1')
     const machines = failures.filter(({ id }) => id.startsWith('machine'))
