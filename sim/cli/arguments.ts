@@ -180,6 +180,7 @@ export const wantsTable = ({ config, url }: SimArguments): boolean => config !==
 /** @param flags those that the command line has */
 function validate(args: SimArguments, flags: readonly string[]): string | undefined {
   const { scenario, kept, json } = args
+  if (flags.includes('--from') && !flags.includes('--seeds')) return '--from: needs --seeds; --seed runs one seed'
   if (wantsTable(args)) {
     const other = flags.find((flag) => !TABLE_FLAGS.includes(flag) && !SHARED_FLAGS.includes(flag)) ?? scenario
     return other && `${other}: does not apply to the table of failures; --save makes scenarios of its rows`

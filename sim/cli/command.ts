@@ -8,7 +8,7 @@ import { validateForSegments } from '../scenario/index.ts'
 import { EventCounters } from '../store/index.ts'
 import { formatUsage, parseArguments, wantsTable } from './arguments.ts'
 import type { SimArguments } from './arguments.ts'
-import { readCommitHash, loadScenario, scenarioFiles, SCENARIOS, SEEDS, seedOfFile } from './files.ts'
+import { explainUnwritable, readCommitHash, loadScenario, scenarioFiles, SCENARIOS, SEEDS, seedOfFile } from './files.ts'
 import { runFailureTable } from './failure-table.ts'
 import { keepFailure, shrinkFailure, writeReport } from './failures.ts'
 import { buildScenario } from './jobs.ts'
@@ -72,12 +72,14 @@ function list(json: boolean): number {
   return OK
 }
 
-/**
- * Returns the simulation runs that the arguments select or, if the given scenario file cannot be loaded, its errors.
- */
+/** Returns the simulation runs that the arguments select, or the errors of the files that they name. */
 export function createJobs(
   args: SimArguments
 ): { readonly jobs: readonly Job[] } | { readonly errors: readonly string[] } {
+  for (const flag of ['report', 'shrink'] as const) {
+    const reason = args[flag] === undefined ? undefined : explainUnwritable(args[flag])
+    if (reason !== undefined) return { errors: [`--${flag}: ${reason}`] }
+  }
   const options = {
     timeUs: args.timeUs,
     operationsPerSecond: args.operationsPerSecond,

@@ -13,6 +13,7 @@ import {
   withZones
 } from '../failure-table/index.ts'
 import type { Failure, Layout } from '../failure-table/index.ts'
+import { escapeShell } from '../report/escape.ts'
 import type { SimArguments } from './arguments.ts'
 import { commandName } from './command-name.ts'
 import { failureJob } from './jobs.ts'
@@ -66,11 +67,17 @@ export async function runFailureTable(args: SimArguments): Promise<boolean> {
     ...formatRows(layout, rows, seeds.length),
     args.save === undefined
       ? '--save DIR writes each row as a scenario.'
-      : `Run a row again with: ${commandName()} ${join(args.save, `${failures[0]!.id}.yaml`)}`,
+      : `Run a row again with: ${commandName()} ${escapeShell(join(args.save, `${failures[0]!.id}.yaml`))} ${seedFlags(seeds)}`,
     ...violations.map(({ id, seed, text }) => `${id}, seed ${seed}, violated ${text}`)
   ]
   print(`${args.json ? JSON.stringify({ source: layout.source, seeds, rows, violations }) : lines.join('\n')}\n`)
   return violations.length === 0
+}
+
+/** The flags that select these seeds. Several are always consecutive numbers. */
+function seedFlags(seeds: readonly string[]): string {
+  const first = seeds[0]!
+  return seeds.length === 1 ? `--seed ${escapeShell(first)}` : `--seeds ${seeds.length} --from ${first}`
 }
 
 /** With both `--url` and `--config`, the file gives only the tuning. */

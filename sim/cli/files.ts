@@ -1,10 +1,12 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { accessSync, constants, existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { decodeText, didYouMean, messageOf } from '../../src/base/index.ts'
+import { escapeShell } from '../report/escape.ts'
 import { formatError, readScenario } from '../scenario/index.ts'
 import type { Scenario } from '../scenario/index.ts'
+import { commandName } from './command-name.ts'
 
 /** The root directory of the package. It is searched for, because this code lies at another depth in `dist/lib`. */
 export const ROOT = findRoot(dirname(fileURLToPath(import.meta.url)))
@@ -49,7 +51,22 @@ export function loadScenario(path: string): { readonly scenario: Scenario } | { 
     return { errors: [`${path}: cannot be read: ${messageOf(error)}`] }
   }
   const result = readScenario(text, path)
-  return 'scenario' in result ? result : { errors: result.errors.map((error) => formatError(path, error)) }
+  if ('scenario' in result) return result
+  if (/^cluster:/m.test(text))
+    return { errors: [`${path} is a configuration, not a scenario; run: ${commandName()} --config ${escapeShell(path)}`] }
+  return { errors: result.errors.map((error) => formatError(path, error)) }
+}
+
+/** Why a file cannot be written, or undefined if it can. */
+export function explainUnwritable(path: string): string | undefined {
+  try {
+    const found = statSync(path, { throwIfNoEntry: false })
+    if (found?.isDirectory()) return `${path} is a directory`
+    accessSync(found === undefined ? dirname(path) : path, constants.W_OK)
+    return undefined
+  } catch (error) {
+    return `${path} cannot be written: ${messageOf(error)}`
+  }
 }
 
 /** The seed of a failing scenario that was saved in `SEEDS`: the file's name without `.yaml`. */

@@ -68,12 +68,24 @@ suite('the command of the simulator', ({ test }) => {
     expect.match(runs[0]!.violations[0]!, /^expectation: at 4000 ms: outage-max is 100ms/)
   })
 
+  test('says before any run that a file is a configuration, or cannot be written', () => {
+    const errorOf = (...args: string[]): string => {
+      const parsed = parseArguments(args)
+      return JSON.stringify('error' in parsed ? parsed : createJobs(parsed))
+    }
+    const directory = temporaryDirectory()
+    expect.match(errorOf('config.yaml'), '--config config.yaml')
+    expect.match(errorOf('--report', join(directory, 'no', 'run.html')), /--report: .* cannot be written/)
+    expect.match(errorOf('--shrink', directory), /--shrink: .* is a directory/)
+  })
+
   test('rejects flags that do not go together', () => {
     for (const [args, flag] of [
       ['--rtt 80ms', '--rtt'],
       ['--config c.yaml --trace', '--trace'],
       ['--config c.yaml mine.yaml', 'mine.yaml'],
       ['--seeds 3 --json', '--json'],
+      ['mine.yaml --from 5', '--from'],
       ['mine.yaml --kept', '--kept']
     ] as const) {
       const parsed = parseArguments(args.split(' '))
