@@ -8,7 +8,15 @@ import { validateForSegments } from '../scenario/index.ts'
 import { EventCounters } from '../store/index.ts'
 import { formatUsage, parseArguments, wantsTable } from './arguments.ts'
 import type { SimArguments } from './arguments.ts'
-import { explainUnwritable, readCommitHash, loadScenario, scenarioFiles, SCENARIOS, SEEDS, seedOfFile } from './files.ts'
+import {
+  explainUnwritable,
+  readCommitHash,
+  loadScenario,
+  scenarioFiles,
+  SCENARIOS,
+  SEEDS,
+  seedOfFile
+} from './files.ts'
 import { runFailureTable } from './failure-table.ts'
 import { keepFailure, shrinkFailure, writeReport } from './failures.ts'
 import { buildScenario } from './jobs.ts'

@@ -53,7 +53,9 @@ export function loadScenario(path: string): { readonly scenario: Scenario } | { 
   const result = readScenario(text, path)
   if ('scenario' in result) return result
   if (/^cluster:/m.test(text))
-    return { errors: [`${path} is a configuration, not a scenario; run: ${commandName()} --config ${escapeShell(path)}`] }
+    return {
+      errors: [`${path} is a configuration, not a scenario; run: ${commandName()} --config ${escapeShell(path)}`]
+    }
   return { errors: result.errors.map((error) => formatError(path, error)) }
 }
 

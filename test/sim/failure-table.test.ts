@@ -96,7 +96,9 @@ suite('the table of failures', ({ test }) => {
   })
 
   test('takes a file whose times are longer than a scenario allows', async () => {
-    const times = ['dead_remembered', 'replace_after', 'split_after', 'scrub_interval'].map((key) => `${key}_ms: 604800000`)
+    const times = ['dead_remembered', 'replace_after', 'split_after', 'scrub_interval'].map(
+      (key) => `${key}_ms: 604800000`
+    )
     const [first] = await planFailures(layoutOf(`${group()}\ntuning: {${times.join(', ')}}`), '1')
     expect.is(read(first!.source).tuning.replaceAfterMs, 86_400_000)
   })
