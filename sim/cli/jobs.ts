@@ -60,6 +60,8 @@ export interface JobResult {
   readonly operations: number
   /** What clients saw. Undefined for a random scenario. */
   readonly summary: Summary | undefined
+  /** See `RunResult.lostKeyCount`. */
+  readonly lostKeyCount: number
   /** Undefined unless the job has a `failure`. */
   readonly impact: Impact | undefined
   /**
@@ -105,6 +107,7 @@ export async function runJob(job: Job, { trace }: { readonly trace: boolean }): 
     virtualUs: result.virtualUs,
     operations: result.operations,
     summary: isFile ? summarize(result.timeline()) : undefined,
+    lostKeyCount: result.lostKeyCount,
     impact: job.failure && measureImpact(result, job.failure.period),
     totals: { ...result.totals, ...countProfiles(job, scenario) },
     options: formatOptions(scenario),

@@ -9,6 +9,7 @@ export function formatScenarioResults(scenario: Scenario, results: readonly JobR
   const { succeeded, rejected, unknown } = summary.total.worst
   const seeds = results.length === 1 ? `seed ${results[0]!.seed}` : countText(results.length, 'seed')
   const notes = [
+    ...(results.some(({ lostKeyCount }) => lostKeyCount > 0) ? ['Acknowledged writes were lost.'] : []),
     ...(scenario.isProduction ? [] : ['"defaults: bare": failures are noticed sooner than in production.']),
     ...(scenario.isProduction && !scenario.circuitRelay ? ['Unlike in production, members do not relay.'] : []),
     ...(succeeded + rejected + unknown > 0 ? [] : ['No set, delete or get was sent; "clients: 50/s" would send some.'])
@@ -27,5 +28,11 @@ export const scenarioResultsJson = ({ name }: Scenario, results: readonly JobRes
     scenario: name,
     passed: results.every(({ violations }) => violations.length === 0),
     ...combineSeeds(results.flatMap(({ summary }) => summary ?? [])),
-    runs: results.map(({ seed, violations, traceHash, summary }) => ({ seed, violations, traceHash, ...summary }))
+    runs: results.map(({ seed, violations, lostKeyCount, traceHash, summary }) => ({
+      seed,
+      violations,
+      lostKeyCount,
+      traceHash,
+      ...summary
+    }))
   })}\n`

@@ -343,7 +343,7 @@ class ScenarioRun {
         await this.#twoPhase?.verify(this.#actions.lost)
         if (scenario.expect.heals) lostKeyCount = (await this.#probes?.countLost()) ?? 0
         this.#cutPower()
-        this.#checkOutcome(timeline)
+        this.#checkOutcome(timeline, warmUpEndUs + scenario.durationUs)
       }
     } catch (error) {
       if (error instanceof LeakError) this.#violate('determinism', error.message)
@@ -370,13 +370,15 @@ class ScenarioRun {
     }
   }
 
-  /** Checks that the steps have done something, and what clients saw. */
-  #checkOutcome(timeline: () => Timeline): void {
+  /** Checks that the steps have done something, and what clients saw until `atUs`, the end of the scenario. */
+  #checkOutcome(timeline: () => Timeline, atUs: number): void {
+    const violate = (invariant: string, text: string): void =>
+      this.#onViolation({ invariant, atUs, node: undefined, partition: undefined, text })
     const { bounds } = this.#scenario.expect
     const idle = this.#options.isStrict === true ? this.#idleSteps.explain(this.#scenario) : []
-    for (const text of idle) this.#violate('no-idle-step', text)
+    for (const text of idle) violate('no-idle-step', text)
     if (bounds !== undefined)
-      for (const text of findExceededBounds(bounds, summarize(timeline()))) this.#violate('expectation', text)
+      for (const text of findExceededBounds(bounds, summarize(timeline()))) violate('expectation', text)
   }
 
   async #pauseLong(): Promise<void> {

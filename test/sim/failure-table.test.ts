@@ -4,6 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { failureJob, runJob } from '../../sim/cli/jobs.ts'
+import { formatScenarioResults } from '../../sim/cli/scenario-output.ts'
 import {
   buildRow,
   fetchLayout,
@@ -84,6 +85,14 @@ suite('the table of failures', ({ test }) => {
   test('shows that a single node loses its writes with its disk', async () => {
     const [row] = await rowsOf(layoutOf(group()), 'a-lost')
     expect.ok(row!.hasLostWrites)
+  })
+
+  test("has rows that, as scenarios, report a loss too, and a broken bound at the scenario's end", async () => {
+    const row = (await planFailures(layoutOf(group()), '1')).find(({ id }) => id === 'a-lost')!
+    const source = `${row.source}expect: {outage-max: 1s}`
+    const result = await runJob(failureJob({ ...row, source }, '1'), { trace: false })
+    expect.match(formatScenarioResults(read(source), [result]), 'Acknowledged writes were lost.')
+    expect.match(result.violations[0]!, 'at 13000 ms: outage-max')
   })
 
   test("uses the file's tuning, and names whose clients are cut off", async () => {
