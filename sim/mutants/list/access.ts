@@ -60,9 +60,9 @@ export const accessMutants: readonly Mutant[] = [
     file: 'src/node/control/coordinator/coordinator-service.ts',
     find: '(this.#node.replicas.system.isMapChanging || this.#coordinator.validator.awaitsReport(map))',
     replace: 'this.#coordinator.validator.awaitsReport(map)',
-    scenario: 'revoke-during-demotion',
-    seedsMax: 20,
-    scenarioKind: 'access'
+    // The masters' reports nearly always arrive after the commit, so simulated clusters rarely show this.
+    testFile: 'test/node/coordinator/undecided-changes.test.ts',
+    seedsMax: 0
   },
   {
     id: 'late-request-adds-token-again',
