@@ -1,4 +1,6 @@
-/** Tests a group of two replicas, whose only voter cannot apply its log (`src/core/replication/FLOW.md`, "Snapshots"). */
+/** Tests a group that grows to two replicas, whose only voter cannot apply its log (`src/core/replication/FLOW.md`, "Snapshots"). */
+import { toPartitionId } from '../../../src/base/index.ts'
+import { PlacementReconciler } from '../../../src/node/control/master/reconciler.ts'
 import type { World } from '../../../sim/world/world.ts'
 import { expect, suite } from '../../harness.ts'
 import { expectWritable } from '../recovery-scenario.ts'
@@ -6,14 +8,27 @@ import { startGrownCluster } from '../scaling-world.ts'
 import { recordOn, valueOn } from '../scrub/scrub-world.ts'
 import { transact, valueAt } from '../store-world.ts'
 
+function stopReconciling(): Disposable {
+  const check = Object.getOwnPropertyDescriptor(PlacementReconciler.prototype, 'check')!
+  PlacementReconciler.prototype.check = () => {}
+  return { [Symbol.dispose]: () => void Object.defineProperty(PlacementReconciler.prototype, 'check', check) }
+}
+
 /** Restarts the voter `a` with a damaged record, which `write` has changed in the logs and on the learner `b`. */
 async function restartDamaged(write: (world: World) => Promise<unknown>): Promise<World> {
-  const world = await startGrownCluster('only-voter', 'ab', 1, { tuning: { lazyFlushMs: 4000, valueCacheBytes: 0 } })
+  const world = await startGrownCluster('only-voter', 'a', 1, { tuning: { lazyFlushMs: 4000, valueCacheBytes: 0 } })
+  world.add('b', { kind: 'joiner' }, [world.node('a').address])
+  world.start('b')
+  const group = () => world.node('a').driver!['parts'].partitions.replicas.get(toPartitionId(0))!.group
+  expect.ok(await world.until(() => group().configuration.learners.length === 1, 20_000))
+  // Otherwise the learner would get its vote as soon as it has caught up.
+  using _ = stopReconciling()
   await world.set('a', 'counter', '1')
   await world.run(9000) // both store their states
   await write(world)
   await world.run(500)
-  world.network.cut('a', 'b')
+  expect.is(group().configuration.voters.length, 1)
+  world.network.cut(world.node('a').address, world.node('b').address)
   expect.is((await world.set('a', 'last', '1')).kind, 'set')
   world.crash('a', 'nothing')
   expect.is(valueOn(world, 'a', 'counter'), '1')
