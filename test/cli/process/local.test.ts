@@ -7,14 +7,14 @@ import { expect, skipped, suite } from '../../harness.ts'
 import { hasTerminals, PseudoTerminalProcess } from '../../process/terminal.ts'
 import { until } from '../../waiting.ts'
 
-const CLI = new URL('../../../src/cli/index.ts', import.meta.url).href
+const sourceOf = (file: string): string => JSON.stringify(new URL(`../../../src/cli/${file}`, import.meta.url).href)
 
 /**
  * A stand-in for main.ts. The node's name selects its behaviour: `dying` exits with an error, and `stubborn` ignores
  * SIGTERM.
  */
 const FAKE = `
-import { onSupervisorGone } from ${JSON.stringify(CLI)}
+import { onSupervisorGone } from ${sourceOf('index.ts')}
 const name = process.argv.find((arg) => arg.startsWith('-node=')).slice(6)
 process.on('SIGTERM', () => { if (name !== 'stubborn') { console.error('{"level":"info","msg":"stopped"}'); process.exit(0) } })
 process.on('SIGINT', () => { console.log('got SIGINT') })
@@ -25,7 +25,8 @@ for (const word of ['listening', 'ready']) console.log(word + ' ' + name + ' htt
 setInterval(() => {}, 1000)
 `
 const PARENT = `
-import { parseCommandLine, runLocal } from ${JSON.stringify(CLI)}
+import { parseCommandLine } from ${sourceOf('index.ts')}
+import { runLocal } from ${sourceOf('commands/local.ts')}
 const command = parseCommandLine(['local', '-config=c.yaml'], process.env)
 process.exitCode = await runLocal(command.options, process.argv[2], { containerBytes: Infinity, nowMs: () => performance.now(), holderOf: async () => undefined })
 `
