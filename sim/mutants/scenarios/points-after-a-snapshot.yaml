@@ -8,5 +8,7 @@ tuning: {log-retain: 1B, log-min: 1B}
 steps:
   - {at: 1s, isolate: node3}
   - {at: 3s, heal: }
+  # So node2 falls behind, and only node3 can be elected.
+  - {at: 3001ms, cut-one-way: {from: node1, to: node2}}
   - {on: installed, node: node3, partition: 0, from: 3s, delay: 20ms, crash: {node: master of 0, restart: 2s}}
 duration: 6s
