@@ -37,8 +37,8 @@ const CHUNK_BYTES_MIN = 16 * 1024
  * full.
  */
 export class WriteScheduler {
-  /** The writers that have data, in the order of their turns. */
-  readonly #writers: Record<Priority, Set<Writer>> = { probes: new Set(), control: new Set(), bulk: new Set() }
+  /** The writers that have data, in the order of their turns. A `Set` would allocate a table every few frames. */
+  readonly #writers: Readonly<Record<Priority, Writer[]>> = { probes: [], control: [], bulk: [] }
   /** Whether `run` will be called at the end of this tick. */
   #requested = false
   readonly #window: BulkFlowController
@@ -58,7 +58,8 @@ export class WriteScheduler {
    * that everything from this tick is sent together.
    */
   request(writer?: Writer): void {
-    if (writer !== undefined) this.#writers[writer.priority].add(writer)
+    if (writer !== undefined && !this.#writers[writer.priority].includes(writer))
+      this.#writers[writer.priority].push(writer)
     if (this.#requested) return
     this.#requested = true
     inMicrotask(() => {
@@ -71,15 +72,15 @@ export class WriteScheduler {
     this.#requested = false
     for (const priority of PRIORITIES) {
       const writers = this.#writers[priority]
-      let idleCount = 0
-      for (const writer of writers) {
-        if (idleCount >= writers.size) break
+      for (let idleCount = 0; idleCount < writers.length;) {
         const freeBytes = priority === 'bulk' ? this.#window.freeBytes : CHUNK_BYTES
         if (freeBytes === 0) return
+        const writer = writers[0]!
         const bytes = writer.write(Math.min(Math.max(freeBytes, CHUNK_BYTES_MIN), CHUNK_BYTES))
-        writers.delete(writer)
-        if (writer.hasData) writers.add(writer) // to the back, where this loop meets it again
-        idleCount = bytes > 0 || !writer.hasData ? 0 : idleCount + 1
+        writers.shift()
+        const { hasData } = writer
+        if (hasData) writers.push(writer)
+        idleCount = bytes > 0 || !hasData ? 0 : idleCount + 1
         if (bytes > 0 && priority === 'bulk') this.#window.recordSent(bytes)
       }
     }
