@@ -39,7 +39,7 @@ export class ClientWorkload {
   readonly history = new OperationHistory()
   /** The requests that found no running node. They are not in `history`, since no node has seen them. */
   readonly unsent: Array<RunEvents['operations'][number]> = []
-  /** Whether clients pass over a stopping node that refuses connections, as real ones do. */
+  /** Whether clients skip a stopping node that refuses connections, as real ones do. */
   avoidsClosedNodes = false
   readonly #world: World
   readonly #seed: string

@@ -103,8 +103,8 @@ await runMain(USAGE, async () => {
   )
   const clusters = Object.entries(CLUSTERS).filter(([title]) => title.includes(only))
   if (clusters.length === 0) throw new UsageError(`--only: no cluster is called "${only}"`)
-  const refusal = insideNamespace(import.meta.url)
-  if (refusal !== undefined) throw new Error(`the calibration needs network namespaces: ${refusal.cannot}`)
+  const unsupported = insideNamespace(import.meta.url)
+  if (unsupported !== undefined) throw new Error(`the calibration needs network namespaces: ${unsupported.cannot}`)
   ip('link', 'set', 'lo', 'up')
   const machines: NamespaceMachine[] = []
   let missCount = 0
