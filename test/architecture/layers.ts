@@ -196,7 +196,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   },
   'client/level': { modules: ['client/database', 'client/http'], packages: ['abstract-level'], pure: false },
   'client/stores': { modules: ['client/database'], packages: [], pure: false },
-  'tools/lab': { modules: ['base', 'client/http'], packages: ['node:'], pure: false },
+  'tools/lab': { modules: ['base', 'ports', 'client/http'], packages: ['node:'], pure: false },
   'tools/backup': {
     modules: ['base', 'protocols', 'core/placement', 'client/database', 'client/http'],
     packages: ['node:'],
@@ -247,7 +247,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   },
   // the web UI runs in a browser, where it may read the wall clock. Like any client, it knows only the HTTP API
   ui: {
-    modules: ['health', 'ports', 'tools/lab'],
+    modules: ['health', 'ports'],
     files: [
       'src/health/words.ts',
       'src/base/duration.ts',

@@ -2,7 +2,7 @@ import type { Clock, Timer } from './clock.ts'
 import type { ClusterClient } from './cluster-client.ts'
 import { HistoryVerifier } from './history-verifier.ts'
 import type { Write } from './history-verifier.ts'
-import type { CheckReport, LabNodeState } from './report.ts'
+import type { CheckReport, LabNodeState } from '../../ports/index.ts'
 
 /** The interval at which the workload starts one write and one read: 40 of each per second. */
 const TICK_MS = 25

@@ -6,7 +6,7 @@ import type { Clock, Timer } from './clock.ts'
 import type { ClusterClient } from './cluster-client.ts'
 import { isLabMessage } from './messages.ts'
 import type { LabResponse, LabCall, ToNode, ToSupervisor } from './messages.ts'
-import type { Fault, FaultKind, LabNodeState, LabReport } from './report.ts'
+import type { Fault, FaultKind, LabNodeState, LabReport } from '../../ports/index.ts'
 import { scenarioError, scenarioYaml } from './scenario.ts'
 import type { Layout } from './scenario.ts'
 

@@ -1,4 +1,4 @@
-import type { CheckCounts, ViolationKind } from './report.ts'
+import type { CheckCounts, ViolationKind } from '../../ports/index.ts'
 
 const EXAMPLES_MAX = 5
 

@@ -1,5 +1,5 @@
 import type { KvErrorDetail } from '../../base/index.ts'
-import type { FaultKind, LabReport } from './report.ts'
+import type { FaultKind, LabReport } from '../../ports/index.ts'
 
 /** A client's request to the fault lab, which injects faults into a local cluster. */
 export type LabCall =

@@ -1,4 +1,4 @@
-import type { Fault } from './report.ts'
+import type { Fault } from '../../ports/index.ts'
 
 /** The maximum number of nodes that the simulator supports (`sim/scenarios/README.md`). */
 const NODES_MAX = 16

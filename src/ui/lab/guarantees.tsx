@@ -1,5 +1,5 @@
 import type { JSX } from 'preact'
-import type { CheckReport, ViolationKind } from '../../tools/lab/index.ts'
+import type { CheckReport, ViolationKind } from '../../ports/index.ts'
 import { Badge, Button, Card, pluralize, formatCount, Notice, StatusIcon } from '../parts/index.ts'
 import type { LabProps } from './use-lab.ts'
 

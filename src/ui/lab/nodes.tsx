@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import type { FaultKind, LabReport } from '../../tools/lab/index.ts'
+import type { FaultKind, LabReport } from '../../ports/index.ts'
 import { type ApiError, live, useStore } from '../api/index.ts'
 import { colourOf } from '../cluster/colours.ts'
 import { Badge, Button, Card, pluralize, ErrorNotice } from '../parts/index.ts'

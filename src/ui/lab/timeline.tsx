@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
-import type { Fault } from '../../tools/lab/index.ts'
+import type { Fault } from '../../ports/index.ts'
 import { request, useAction, useStore } from '../api/index.ts'
 import { colourOf } from '../cluster/colours.ts'
 import { recent } from '../cluster/recent.tsx'

@@ -1,6 +1,6 @@
 import { useRef, useState } from 'preact/hooks'
 import { sleep } from '../../client/database/time.ts'
-import type { LabReport, LabStatus } from '../../tools/lab/index.ts'
+import type { LabReport, LabStatus } from '../../ports/index.ts'
 import {
   type ApiError,
   asApiError,

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact'
-import type { LabReport } from '../../tools/lab/index.ts'
+import type { LabReport } from '../../ports/index.ts'
 import { live, useStore } from '../api/index.ts'
 import { isSigningIn } from '../api/session.ts'
 import { byName, colourOf } from '../cluster/colours.ts'

@@ -1,4 +1,4 @@
-import type { FaultKind, LabNodeState } from '../../tools/lab/index.ts'
+import type { FaultKind, LabNodeState } from '../../ports/index.ts'
 import type { Tone } from '../parts/index.ts'
 
 /**

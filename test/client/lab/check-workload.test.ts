@@ -4,7 +4,7 @@ import {
   SETTLE_MS,
   TTL_MS
 } from '../../../src/tools/lab/consistency-check-workload.ts'
-import type { LabNodeState } from '../../../src/tools/lab/index.ts'
+import type { LabNodeState } from '../../../src/ports/index.ts'
 import { HistoryVerifier } from '../../../src/tools/lab/history-verifier.ts'
 import { expect, suite } from '../../harness.ts'
 import { FakeClock, FakeCluster } from './fakes.ts'

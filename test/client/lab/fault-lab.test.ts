@@ -1,6 +1,7 @@
 import { HOLDER_EVERY_MS, Supervisor } from '../../../src/cli/local/supervisor.ts'
 import type { ChildEvents } from '../../../src/cli/local/supervisor.ts'
-import type { FaultKind, LabResponse, LabCall, LabReport, ToNode } from '../../../src/tools/lab/index.ts'
+import type { FaultKind, LabReport } from '../../../src/ports/index.ts'
+import type { LabResponse, LabCall, ToNode } from '../../../src/tools/lab/index.ts'
 import {
   DELIVERY_MS_MAX,
   FAULTS_MAX,

@@ -1,6 +1,6 @@
 /** The routes of the fault lab, which a node relays to `gokeydb local` (`src/tools/lab/DESIGN.md`). */
-import * as v from 'valibot'
-import { FAULT_KINDS, type LabResponse, type LabCall, type LabStatus } from '../../../tools/lab/index.ts'
+import { FAULT_KINDS, type LabStatus, labSchema, labStatusSchema } from '../../../ports/reports/index.ts'
+import type { LabResponse, LabCall } from '../../../tools/lab/index.ts'
 import { type Endpoint, type Route, changeRoute, errorResponse, jsonResponse, route, s } from '../declaration/index.ts'
 import type { Exchange } from '../exchange.ts'
 import { readJsonHeaders, uncachedHeaders } from '../response/reply.ts'
@@ -9,50 +9,6 @@ import { readJsonHeaders, uncachedHeaders } from '../response/reply.ts'
 const FAULT_MS_MAX = 3_600_000
 const scenarioHeaders = uncachedHeaders('application/yaml', {
   'Content-Disposition': 'attachment; filename="lab.yaml"'
-})
-
-const kind = s.picklist(...FAULT_KINDS)
-
-const labSchema = s.namedObject('Lab', {
-  available: v.literal(true),
-  node: s.string('The node that responds.'),
-  nowMs: s.integer('Like all times here, since "gokeydb local" started.'),
-  ownFaultSeconds: s.number('How long a kill or a freeze of this node lasts by default.'),
-  nodes: s.array(
-    s.object({
-      name: s.string(),
-      state: s.picklist('running', 'starting', 'killed', 'frozen', 'cut', 'stopped', 'by_hand'),
-      note: s.nullable(
-        s.string('Why it has stopped by itself, or what the lab can do with a node that was started by hand.')
-      )
-    })
-  ),
-  faults: s.array(
-    s.object({
-      kind,
-      node: s.string(),
-      atMs: s.integer(),
-      endedAtMs: s.nullable(s.integer()),
-      dueAtMs: s.nullable(s.integer('When it ends by itself.')),
-      pauseMs: s.nullable(s.integer('The longest that a write through the other nodes took, with its retries.'))
-    })
-  ),
-  check: s.nullable(
-    s.object({
-      state: s.picklist('running', 'finishing', 'stopped'),
-      prefix: s.string('Of all its keys.'),
-      acknowledged: s.integer(),
-      rejected: s.integer(),
-      unknown: s.integer(),
-      reads: s.integer('Of a write that was acknowledged just before.'),
-      foundAgain: s.integer('Acknowledged writes that were found some seconds later.'),
-      stayedAbsent: s.integer('Rejected writes that were verified to be absent.'),
-      unverified: s.integer('Writes that could not be read again in time.'),
-      violations: s.object({ lost: s.integer(), stale: s.integer(), phantom: s.integer() }),
-      examples: s.array(s.string(), 'The first violations.')
-    })
-  ),
-  scenarioError: s.nullable(s.string('Why there is no scenario.'))
 })
 
 const rejected = errorResponse('The request is rejected, or "gokeydb local" has not started this node.')
@@ -76,12 +32,7 @@ export const labRoutes = [
     endpoint: 'GET /v1/lab',
     need: 'read',
     summary: 'The fault lab of "gokeydb local"',
-    responses: {
-      200: jsonResponse(
-        'The lab, or why this client has none.',
-        s.union(labSchema, s.object({ available: v.literal(false), reason: s.picklist('not_local', 'needs_admin') }))
-      )
-    },
+    responses: { 200: jsonResponse('The lab, or why this client has none.', labStatusSchema) },
     handle(exchange) {
       const reason =
         exchange.shared.options.lab?.isAvailable !== true
@@ -98,7 +49,11 @@ export const labRoutes = [
     endpoint: 'POST /v1/lab/faults',
     summary: 'Kill, freeze or isolate a node',
     fields: {
-      kind: s.described(kind, 'SIGKILL, SIGSTOP, or the loss of all traffic with other nodes.', 'cut'),
+      kind: s.described(
+        s.picklist(...FAULT_KINDS),
+        'SIGKILL, SIGSTOP, or the loss of all traffic with other nodes.',
+        'cut'
+      ),
       node: s.requiredString('the name of a node', "The node's name.", 'node1'),
       seconds: s.optional(
         s.seconds(

@@ -4,7 +4,7 @@ import { Ajv2020 } from 'ajv/dist/2020.js'
 import { openApiDocument } from '../../../../src/server/http/declaration/openapi.ts'
 import { labRoutes } from '../../../../src/server/http/routes/lab.ts'
 import { keyProofs } from '../../../../src/app/key-proof.ts'
-import type { CheckReport, LabReport } from '../../../../src/tools/lab/index.ts'
+import type { CheckReport, LabReport } from '../../../../src/ports/index.ts'
 import { expect, suite } from '../../../harness.ts'
 import { startLocal } from '../../../support/local-cluster.ts'
 import {
