@@ -4,11 +4,8 @@ import type { JsonObject } from '../../client/http/index.ts'
 import { defineDataCommand } from '../data/data-command.ts'
 import { EXIT } from '../data/exit-codes.ts'
 import { printWritten, reportFailure } from '../data/session.ts'
-import type { Session } from '../data/session.ts'
 import { conflictText, FENCED_FLAG, readFence, sendBatch } from '../data/writes.ts'
-import type { Condition } from '../data/writes.ts'
 import { escapeBytes, jsonLine } from '../output/escapes.ts'
-import type { Source } from '../output/command-streams.ts'
 import { Table } from '../output/table.ts'
 import type { Cell } from '../output/table.ts'
 import { JSON_FLAG } from '../parsing/flag.ts'
@@ -18,11 +15,6 @@ import { JSON_FLAG } from '../parsing/flag.ts'
  * times as long.
  */
 const TEXT_BYTES_MAX = 64 * 1024 * 1024
-
-export interface BatchAction {
-  readonly source: Source
-  readonly conditions: readonly Condition[]
-}
 
 export const batchCommand = defineDataCommand({
   usage: 'batch [FILE]',
@@ -36,54 +28,49 @@ faster if its keys of database 0 have the same {tag}.
   flags: { fenced: FENCED_FLAG, json: JSON_FLAG },
   wordCountMax: 1,
   parse: (args) => ({ source: { file: args.words[0] ?? '-' }, conditions: readFence(args) }),
-  run: batch
-})
-
-/**
- * Runs `gokeydb batch`: reads the JSON body for `POST /v1/batch`, and sends it. Validating it is mostly left to the
- * node.
- */
-async function batch({ source, conditions }: BatchAction, session: Session): Promise<number> {
-  const database = session.isDatabaseGiven ? session.database : undefined
-  const given = parseBatch(await session.streams.read(source, 'the batch', TEXT_BYTES_MAX))
-  const { db = database, checks = [], atomic } = given
-  if (database !== undefined && db !== database)
-    throw new Error(`the batch is for database ${JSON.stringify(db)}, but the command for database ${database}`)
-  if (!Array.isArray(checks)) throw new Error('"checks" of the batch must be a list')
-  const allChecks = [...(checks as unknown[]), ...conditions.map(({ check }) => stepJson(check))]
-  const operations = objectsOf(given['operations'])
-  const kind = operations.every(({ op }) => op === 'get') ? 'read' : atomic === false ? 'once' : 'atomic'
-  const { status, response } = await sendBatch(
-    session,
-    { ...given, db, checks: allChecks.length > 0 ? allChecks : undefined },
-    kind
-  )
-  if (status === 412) {
-    const check = Number(response['check'])
-    return reportFailure(
+  // Validating the batch is mostly left to the node.
+  async run({ source, conditions }, session) {
+    const database = session.isDatabaseGiven ? session.database : undefined
+    const given = parseBatch(await session.streams.read(source, 'the batch', TEXT_BYTES_MAX))
+    const { db = database, checks = [], atomic } = given
+    if (database !== undefined && db !== database)
+      throw new Error(`the batch is for database ${JSON.stringify(db)}, but the command for database ${database}`)
+    if (!Array.isArray(checks)) throw new Error('"checks" of the batch must be a list')
+    const allChecks = [...(checks as unknown[]), ...conditions.map(({ check }) => stepJson(check))]
+    const operations = objectsOf(given['operations'])
+    const kind = operations.every(({ op }) => op === 'get') ? 'read' : atomic === false ? 'once' : 'atomic'
+    const { status, response } = await sendBatch(
       session,
-      EXIT.conflict,
-      conflictText(conditions[check - checks.length]?.flag ?? `check ${check}`, Number(response['revision'])),
-      response
+      { ...given, db, checks: allChecks.length > 0 ? allChecks : undefined },
+      kind
     )
+    if (status === 412) {
+      const check = Number(response['check'])
+      return reportFailure(
+        session,
+        EXIT.conflict,
+        conflictText(conditions[check - checks.length]?.flag ?? `check ${check}`, Number(response['revision'])),
+        response
+      )
+    }
+    const results = objectsOf(response['results'])
+    const rows = operations.map((operation, index) => [
+      String(operation['op']),
+      escapeBytes(Buffer.from(readBytes(operation, 'key') ?? '')),
+      ...resultCells(results[index], response)
+    ])
+    await printWritten(
+      session,
+      session.json ? jsonLine(response) : new Table(['OPERATION', 'KEY', 'REVISION', 'RESULT']).text(rows)
+    )
+    const errors = results.flatMap((result) => parseError(result) ?? [])
+    if (errors.length === 0) return EXIT.done
+    session.streams.printMessage(
+      `${errors.length} of ${operations.length} operations failed; the others hold, because the batch is not atomic`
+    )
+    return errors.some(({ outcome }) => outcome === 'unknown') ? EXIT.unknown : EXIT.partly
   }
-  const results = objectsOf(response['results'])
-  const rows = operations.map((operation, index) => [
-    String(operation['op']),
-    escapeBytes(Buffer.from(readBytes(operation, 'key') ?? '')),
-    ...resultCells(results[index], response)
-  ])
-  await printWritten(
-    session,
-    session.json ? jsonLine(response) : new Table(['OPERATION', 'KEY', 'REVISION', 'RESULT']).text(rows)
-  )
-  const errors = results.flatMap((result) => parseError(result) ?? [])
-  if (errors.length === 0) return EXIT.done
-  session.streams.printMessage(
-    `${errors.length} of ${operations.length} operations failed; the others hold, because the batch is not atomic`
-  )
-  return errors.some(({ outcome }) => outcome === 'unknown') ? EXIT.unknown : EXIT.partly
-}
+})
 
 function parseBatch(bytes: Buffer): JsonObject {
   const rejectRounded = (field: string, value: unknown): unknown => {

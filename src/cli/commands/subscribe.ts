@@ -1,16 +1,9 @@
 import { followMessages } from '../../client/database/index.ts'
-import type { SubscribeRequest } from '../../client/database/index.ts'
 import { bytesJson } from '../../client/http/index.ts'
 import { defineDataCommand, ESCAPED_FLAG } from '../data/data-command.ts'
 import { EXIT } from '../data/exit-codes.ts'
-import type { Session } from '../data/session.ts'
 import { escapeBytes, jsonLine } from '../output/escapes.ts'
 import { Table } from '../output/table.ts'
-
-export interface SubscribeAction {
-  readonly request: SubscribeRequest
-  readonly limit: number
-}
 
 export const subscribeCommand = defineDataCommand({
   usage: 'subscribe [CHANNEL…]',
@@ -26,7 +19,7 @@ another, and says so: messages in between are lost. Long messages are complete o
   },
   hasDatabase: false,
   wordCountMax: Infinity,
-  parse(args): SubscribeAction {
+  parse(args) {
     const request = {
       channels: args.words.map((word) => args.bytes('CHANNEL', word)),
       patterns: args.allBytes('pattern')
@@ -35,37 +28,35 @@ another, and says so: messages in between are lost. Long messages are complete o
       args.reject(args.command, `needs a channel or --pattern; ${args.usage}`)
     return { request, limit: args.integer('limit', 1) ?? Infinity }
   },
-  run: subscribe
-})
-
-async function subscribe({ request, limit }: SubscribeAction, { backend, json, streams }: Session): Promise<number> {
-  const table = new Table(['CHANNEL', 'MESSAGE'], [16])
-  const starred = request.channels.map((name) => escapeBytes(Buffer.from(name))).find((name) => name.includes('*'))
-  if (starred !== undefined) streams.printMessage(`"${starred}" is taken as one channel; --pattern matches many`)
-  let left = limit
-  let hasBegun = false
-  for await (const event of followMessages(backend, request, new AbortController().signal)) {
-    if (event.kind === 'interrupted') {
-      streams.printMessage(`${event.reason}; subscribing again as soon as a node responds`)
-    } else if (event.kind === 'subscribed') {
-      streams.printMessage(hasBegun ? 'subscribed again; messages may have been missed' : 'subscribed')
-      if (json && !(await streams.print(jsonLine({ kind: hasBegun ? 'gap' : 'subscribed' })))) break
-      hasBegun = true
-    } else if (event.kind === 'gap') {
-      streams.printMessage('messages may have been missed')
-      if (json && !(await streams.print(jsonLine(event)))) break
-    } else {
-      const { kind, channel, pattern, value } = event
-      const text = json
-        ? jsonLine({
-            kind,
-            ...bytesJson('channel', channel),
-            ...bytesJson('pattern', pattern),
-            ...bytesJson('value', value)
-          })
-        : table.text([[escapeBytes(Buffer.from(channel)), Buffer.from(value)]])
-      if (!(await streams.print(text)) || --left === 0) break
+  async run({ request, limit }, { backend, json, streams }) {
+    const table = new Table(['CHANNEL', 'MESSAGE'], [16])
+    const starred = request.channels.map((name) => escapeBytes(Buffer.from(name))).find((name) => name.includes('*'))
+    if (starred !== undefined) streams.printMessage(`"${starred}" is taken as one channel; --pattern matches many`)
+    let left = limit
+    let hasBegun = false
+    for await (const event of followMessages(backend, request, new AbortController().signal)) {
+      if (event.kind === 'interrupted') {
+        streams.printMessage(`${event.reason}; subscribing again as soon as a node responds`)
+      } else if (event.kind === 'subscribed') {
+        streams.printMessage(hasBegun ? 'subscribed again; messages may have been missed' : 'subscribed')
+        if (json && !(await streams.print(jsonLine({ kind: hasBegun ? 'gap' : 'subscribed' })))) break
+        hasBegun = true
+      } else if (event.kind === 'gap') {
+        streams.printMessage('messages may have been missed')
+        if (json && !(await streams.print(jsonLine(event)))) break
+      } else {
+        const { kind, channel, pattern, value } = event
+        const text = json
+          ? jsonLine({
+              kind,
+              ...bytesJson('channel', channel),
+              ...bytesJson('pattern', pattern),
+              ...bytesJson('value', value)
+            })
+          : table.text([[escapeBytes(Buffer.from(channel)), Buffer.from(value)]])
+        if (!(await streams.print(text)) || --left === 0) break
+      }
     }
+    return EXIT.done
   }
-  return EXIT.done
-}
+})

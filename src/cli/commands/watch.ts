@@ -1,18 +1,12 @@
 import { followChanges } from '../../client/database/index.ts'
-import type { FollowedEvent, StoredChange, WatchRequest } from '../../client/database/index.ts'
+import type { FollowedEvent, StoredChange } from '../../client/database/index.ts'
 import { bytesJson } from '../../client/http/index.ts'
 import type { JsonObject } from '../../client/http/index.ts'
 import { defineDataCommand, ESCAPED_FLAG, readKey } from '../data/data-command.ts'
 import { EXIT } from '../data/exit-codes.ts'
-import type { Session } from '../data/session.ts'
 import { escapeBytes, jsonLine } from '../output/escapes.ts'
 import { Table } from '../output/table.ts'
 import type { Cell } from '../output/table.ts'
-
-export interface WatchAction {
-  readonly request: Omit<WatchRequest, 'database'>
-  readonly limit: number
-}
 
 export const watchCommand = defineDataCommand({
   usage: 'watch [KEY…]',
@@ -34,7 +28,7 @@ prints "reset" (forget what you know), the present state, and "current". With --
     json: { help: 'prints a line of JSON for each change and each mark' }
   },
   wordCountMax: Infinity,
-  parse(args): WatchAction {
+  parse(args) {
     const keys = args.words.map((word) => readKey(args, word))
     const prefixes = keys.length === 0 && !args.has('prefix') ? [''] : args.allBytes('prefix')
     const request = {
@@ -46,41 +40,39 @@ prints "reset" (forget what you know), the present state, and "current". With --
     }
     return { request, limit: args.integer('limit', 1) ?? Infinity }
   },
-  run: watch
-})
-
-async function watch({ request, limit }: WatchAction, { backend, database, json, streams }: Session): Promise<number> {
-  const table = new Table(
-    ['REVISION', 'KIND', 'KEY', 'VALUE', ...(request.withPrevious ? ['PREVIOUS'] : [])],
-    [0, 'expired'.length, 16]
-  )
-  const rowOf = ({ revision, kind, key, value, type, previous }: StoredChange): Cell[] => [
-    String(revision),
-    kind,
-    escapeBytes(Buffer.from(key)),
-    type === undefined ? Buffer.from(value ?? '') : `(${type})`,
-    ...(request.withPrevious ? [Buffer.from(previous ?? '')] : [])
-  ]
-  const folder = request.keys.map((key) => escapeBytes(Buffer.from(key))).find((key) => /[/:*]$/.test(key))
-  if (folder !== undefined)
-    streams.printMessage(`watching the one key "${folder}"; --prefix watches all keys that begin with a text`)
-  let left = limit
-  for await (const event of followChanges(backend, { ...request, database }, new AbortController().signal)) {
-    if (event.kind === 'interrupted') {
-      streams.printMessage(`${event.reason}; the watch continues from where it was as soon as a node responds`)
-      continue
-    }
-    const changes = event.kind === 'changes' ? event.changes : []
-    const rows = event.kind === 'reset' || event.kind === 'current' ? [['-', event.kind]] : changes.map(rowOf)
-    left -= changes.length
-    if (
-      !(await streams.print(json ? eventJson(event, database).map(jsonLine).join('') : table.text(rows))) ||
-      left <= 0
+  async run({ request, limit }, { backend, database, json, streams }) {
+    const table = new Table(
+      ['REVISION', 'KIND', 'KEY', 'VALUE', ...(request.withPrevious ? ['PREVIOUS'] : [])],
+      [0, 'expired'.length, 16]
     )
-      break
+    const rowOf = ({ revision, kind, key, value, type, previous }: StoredChange): Cell[] => [
+      String(revision),
+      kind,
+      escapeBytes(Buffer.from(key)),
+      type === undefined ? Buffer.from(value ?? '') : `(${type})`,
+      ...(request.withPrevious ? [Buffer.from(previous ?? '')] : [])
+    ]
+    const folder = request.keys.map((key) => escapeBytes(Buffer.from(key))).find((key) => /[/:*]$/.test(key))
+    if (folder !== undefined)
+      streams.printMessage(`watching the one key "${folder}"; --prefix watches all keys that begin with a text`)
+    let left = limit
+    for await (const event of followChanges(backend, { ...request, database }, new AbortController().signal)) {
+      if (event.kind === 'interrupted') {
+        streams.printMessage(`${event.reason}; the watch continues from where it was as soon as a node responds`)
+        continue
+      }
+      const changes = event.kind === 'changes' ? event.changes : []
+      const rows = event.kind === 'reset' || event.kind === 'current' ? [['-', event.kind]] : changes.map(rowOf)
+      left -= changes.length
+      if (
+        !(await streams.print(json ? eventJson(event, database).map(jsonLine).join('') : table.text(rows))) ||
+        left <= 0
+      )
+        break
+    }
+    return EXIT.done
   }
-  return EXIT.done
-}
+})
 
 /** Formats changes as the HTTP API does. Only a transaction's last change carries the resume position. */
 function eventJson(event: FollowedEvent, database: number): readonly JsonObject[] {
