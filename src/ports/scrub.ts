@@ -12,8 +12,7 @@ export interface ScrubHealth {
    * scrubbed again.
    */
   readonly ageMs: number
-  /** `bucketCount`: the buckets with a replica on this node. `dueCount`: how many of them are due to be scrubbed. */
-  readonly bucketCount: number
+  /** How many of the buckets with a replica on this node are due to be scrubbed. */
   readonly dueCount: number
   /** Buckets with damage that is not known to be repaired, also from before a restart. */
   readonly damagedBuckets: readonly number[]

@@ -14,7 +14,6 @@ import { Rebalancer } from './rebalancer.ts'
 
 export { hasData } from './coordinator/master-report-store.ts'
 export type { SettingsResponse } from './coordinator/settings-service.ts'
-export type { PlacementReporter } from './master/placement-reporter.ts'
 export { changeAdmission } from './member/admission-changes.ts'
 export { changeTokens } from './member/token-changes.ts'
 export type { Rebalancer } from './rebalancer.ts'

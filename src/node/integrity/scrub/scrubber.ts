@@ -148,7 +148,6 @@ export class Scrubber implements PassListener, MetadataScanOwner {
     return {
       intervalMs: options.tuning.scrubIntervalMs,
       ageMs: Math.round(Math.max(0, ...serving.map((at) => turn.nowMs - ledger.readMs(at)))),
-      bucketCount: serving.length,
       dueCount: serving.filter((at) => this.#planner.isOld(at)).length,
       damagedBuckets: ledger.bucketsWith(DAMAGED, ALL_BUCKETS),
       differingBuckets: ledger.bucketsWith(DIFFERS, ALL_BUCKETS),

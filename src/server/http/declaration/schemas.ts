@@ -71,11 +71,8 @@ export function seconds(
 export const picklist = <const Word extends string>(...words: Word[]): v.GenericSchema<Word> =>
   expecting(v.picklist(words), words.map((word) => `"${word}"`).join(' or '))
 
-export const array = <Item extends Schema>(
-  items: Item,
-  description?: string,
-  example?: unknown[]
-): v.ArraySchema<Item, undefined> => described(expecting(v.array(items), 'a list'), description, example)
+export const array = <Item extends Schema>(items: Item, description?: string): v.ArraySchema<Item, undefined> =>
+  described(expecting(v.array(items), 'a list'), description)
 
 export const object = <Given extends Fields>(
   fields: Given,

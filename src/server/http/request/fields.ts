@@ -107,9 +107,9 @@ export function checkExpiresAt(given: unknown): Expiry | RequestError {
 }
 
 /** Parses the `ttl` of a set: a duration, or `keep` for the key's present expiry. Returns undefined if it is absent. */
-export function checkTtl(given: unknown, field = 'ttl'): Expiry | 'keep' | undefined | RequestError {
+export function checkTtl(given: unknown): Expiry | 'keep' | undefined | RequestError {
   if (given === undefined) return undefined
   if (textOf(given) === 'keep') return 'keep'
-  const ms = checkSeconds(field, given, TIME_MS_MAX)
+  const ms = checkSeconds('ttl', given, TIME_MS_MAX)
   return ms instanceof RequestError ? ms : { kind: 'after', ms }
 }

@@ -1,3 +1,4 @@
+import { NO_CLUSTER_MAP } from '../../../base/index.ts'
 import type { ActiveKey, Activity, ActivityReport, PlacedKey } from '../../../ports/index.ts'
 import { activitySchema } from '../../../ports/reports/index.ts'
 import { route } from '../declaration/index.ts'
@@ -17,7 +18,7 @@ export const activityRoutes = [
       exchange.api.survey(
         { sections: ['activity'] },
         exchange.awaitResponse(({ activity: report }) => {
-          if (report === undefined) exchange.fail({ code: 'not_ready', reason: 'it has not found its cluster yet' })
+          if (report === undefined) exchange.fail(NO_CLUSTER_MAP)
           else exchange.succeedJson(toJson(shown(report)))
         })
       )

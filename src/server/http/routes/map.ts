@@ -36,8 +36,11 @@ export const mapRoutes = [
     fields: { after: s.optional(s.described(epoch, 'Wait for the changes after this epoch of the map.', 0)), timeout },
     responses: { 200: s.union(clusterMapSchema, mapChangesSchema) },
     handle(exchange, { after, timeout: timeoutMs }) {
-      if (after === undefined) serveFullMap(exchange)
-      else awaitChanges(exchange, after, timeoutMs)
+      if (after !== undefined) return awaitChanges(exchange, after, timeoutMs)
+      exchange.report('map', () => {
+        const found = exchange.api.map()
+        return found === undefined ? withoutCluster : jsonBytes(found)
+      })
     }
   })
 ]
@@ -68,12 +71,5 @@ function awaitChanges(exchange: Exchange, after: number, timeoutMs: number): voi
   exchange.abandonOnDisconnect(() => {
     cancel()
     cancel = watch(Math.min(timeoutMs, HALF_CLOSED_MS_MAX))
-  })
-}
-
-function serveFullMap(exchange: Exchange): void {
-  exchange.report('map', () => {
-    const found = exchange.api.map()
-    return found === undefined ? withoutCluster : jsonBytes(found)
   })
 }
