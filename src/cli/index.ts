@@ -1,5 +1,5 @@
 export { readClientCertificate } from './requests/client-certificate.ts'
-export { onSupervisorGone } from './commands/local.ts'
+export { onSupervisorGone } from './local/child-process.ts'
 export { writeSelfSigned } from './commands/tls.ts'
 export type { Machine } from './doctor/machine.ts'
 export { surviveClosedOutput } from './output/closed-output.ts'

@@ -1,21 +1,17 @@
-import { spawn } from 'node:child_process'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { PRIVATE_DIRECTORY_MODE, PRIVATE_FILE_MODE } from '../../base/index.ts'
 import { after as startTimer } from '../../client/database/index.ts'
-import { ProcessFreezer } from '../../tools/lab/index.ts'
-import type { Clock, FaultLab } from '../../tools/lab/index.ts'
+import type { Clock } from '../../tools/lab/index.ts'
 import { formatConfigError, readTextFile, SETTINGS, failureAt } from '../../config/index.ts'
-import { ALLOCATOR_ENVIRONMENT } from '../../ports/index.ts'
-import { splitLines } from '../local/lines.ts'
+import { spawnNode } from '../local/child-process.ts'
 import { LOCAL_NODE_COUNT_DEFAULT } from '../local/local-file.ts'
 import { localLab } from '../local/local-lab.ts'
 import type { LocalHost } from '../local/local-lab.ts'
 import { RotatingLogFile } from '../local/log-file.ts'
 import { resolveLocal } from '../local/resolve-local.ts'
-import type { LocalNode, LocalResult } from '../local/resolve-local.ts'
+import type { LocalResult } from '../local/resolve-local.ts'
 import { Supervisor } from '../local/supervisor.ts'
-import type { Child, ChildEvents } from '../local/supervisor.ts'
 import { surviveClosedOutput } from '../output/closed-output.ts'
 import { printText } from '../output/escapes.ts'
 import { defineCommand } from '../parsing/command.ts'
@@ -138,71 +134,4 @@ function prepare(options: Options, containerBytes: number): LocalResult {
     if (!(error instanceof Error && 'syscall' in error)) throw error
     return failureAt('--data', `cannot use the directory: ${error.message}`)
   }
-}
-
-/**
- * Starts a node as a child process. The child has its own process group, so that Ctrl-C at the terminal reaches it only
- * through the supervisor. The `ipc` channel closes when the supervisor exits for any reason, and the child then stops
- * (`onSupervisorGone`). It also carries the messages of the fault lab.
- */
-function spawnNode(main: string, node: LocalNode, { onOutput, onLog, onExit }: ChildEvents, lab: FaultLab): Child {
-  const env = { ...ALLOCATOR_ENVIRONMENT, ...process.env, ...node.env }
-  const child = spawn(process.execPath, [main, ...node.args], {
-    env,
-    detached: true,
-    windowsHide: true,
-    stdio: ['ignore', 'pipe', 'pipe', 'ipc']
-  })
-  splitLines(child.stdout!, onOutput)
-  splitLines(child.stderr!, onLog)
-  let ended = false
-  const end = (reason: string): void => {
-    if (ended) return
-    ended = true
-    onExit(reason)
-    lab.onExit(node.name)
-  }
-  child.on('error', (error) => {
-    if (child.pid === undefined) end(error.message)
-  })
-  const onEnded = (code: number | null, signal: NodeJS.Signals | null): void => {
-    end(signal ?? `exit code ${code ?? '?'}`)
-  }
-  child.on('close', onEnded)
-  child.on('message', (message) => {
-    lab.receive(node.name, message)
-  })
-  const freezer = new ProcessFreezer(child)
-  // A message to a process that has just ended is dropped.
-  const send: Child['send'] = (message) => {
-    if (child.connected) child.send(message, () => {})
-  }
-  send({ lab: 'hello' })
-  return {
-    kill: (signal) => {
-      // On Windows, SIGTERM would kill the node, whereas closing the channel stops it gracefully. Node.js emits no `close`
-      // after `disconnect()`.
-      if (signal === 'SIGTERM' && process.platform === 'win32' && child.connected)
-        child.on('exit', onEnded).disconnect()
-      else child.kill(signal)
-    },
-    freeze: (isFrozen) => {
-      freezer.set(isFrozen)
-    },
-    send
-  }
-}
-
-/**
- * Calls `stop` when the supervisor has exited, so that no node keeps running. Does nothing in a process that `local`
- * did not start.
- */
-export function onSupervisorGone(stop: () => void): void {
-  if (process.connected === undefined) return // not a child of `local`
-  if (!process.connected) {
-    stop()
-    return
-  }
-  process.once('disconnect', stop)
-  process.channel?.unref()
 }

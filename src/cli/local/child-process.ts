@@ -1,0 +1,79 @@
+import { spawn } from 'node:child_process'
+import { ALLOCATOR_ENVIRONMENT } from '../../ports/index.ts'
+import { ProcessFreezer } from '../../tools/lab/index.ts'
+import type { FaultLab } from '../../tools/lab/index.ts'
+import { splitLines } from './lines.ts'
+import type { LocalNode } from './resolve-local.ts'
+import type { Child, ChildEvents } from './supervisor.ts'
+
+/**
+ * Starts a node as a child process. The child has its own process group, so that Ctrl-C at the terminal reaches it only
+ * through the supervisor. The `ipc` channel closes when the supervisor exits for any reason, and the child then stops
+ * (`onSupervisorGone`). It also carries the messages of the fault lab.
+ */
+export function spawnNode(
+  main: string,
+  node: LocalNode,
+  { onOutput, onLog, onExit }: ChildEvents,
+  lab: FaultLab
+): Child {
+  const env = { ...ALLOCATOR_ENVIRONMENT, ...process.env, ...node.env }
+  const child = spawn(process.execPath, [main, ...node.args], {
+    env,
+    detached: true,
+    windowsHide: true,
+    stdio: ['ignore', 'pipe', 'pipe', 'ipc']
+  })
+  splitLines(child.stdout!, onOutput)
+  splitLines(child.stderr!, onLog)
+  let ended = false
+  const end = (reason: string): void => {
+    if (ended) return
+    ended = true
+    onExit(reason)
+    lab.onExit(node.name)
+  }
+  child.on('error', (error) => {
+    if (child.pid === undefined) end(error.message)
+  })
+  const onEnded = (code: number | null, signal: NodeJS.Signals | null): void => {
+    end(signal ?? `exit code ${code ?? '?'}`)
+  }
+  child.on('close', onEnded)
+  child.on('message', (message) => {
+    lab.receive(node.name, message)
+  })
+  const freezer = new ProcessFreezer(child)
+  // A message to a process that has just ended is dropped.
+  const send: Child['send'] = (message) => {
+    if (child.connected) child.send(message, () => {})
+  }
+  send({ lab: 'hello' })
+  return {
+    kill: (signal) => {
+      // On Windows, SIGTERM would kill the node, whereas closing the channel stops it gracefully. Node.js emits no `close`
+      // after `disconnect()`.
+      if (signal === 'SIGTERM' && process.platform === 'win32' && child.connected)
+        child.on('exit', onEnded).disconnect()
+      else child.kill(signal)
+    },
+    freeze: (isFrozen) => {
+      freezer.set(isFrozen)
+    },
+    send
+  }
+}
+
+/**
+ * Calls `stop` when the supervisor has exited, so that no node keeps running. Does nothing in a process that `local`
+ * did not start.
+ */
+export function onSupervisorGone(stop: () => void): void {
+  if (process.connected === undefined) return // not a child of `local`
+  if (!process.connected) {
+    stop()
+    return
+  }
+  process.once('disconnect', stop)
+  process.channel?.unref()
+}
