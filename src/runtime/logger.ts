@@ -21,6 +21,8 @@ export interface LoggerOptions {
    * to an application's logger. Default: `json`.
    */
   readonly format?: 'json' | 'relay' | 'text'
+  /** The field `node` of every line, for nodes that share the stream. */
+  readonly node?: string | undefined
 }
 
 /**
@@ -66,13 +68,14 @@ export const stderrStream: LogStream = {
  * The logger never throws. If the stream throws (a closed pipe, a full disk), the line is lost and the node continues.
  * The next line that can be written reports the number of lost lines in `linesLost`.
  */
-export function createLogger({ level, stream, format = 'json' }: LoggerOptions): Logger {
+export function createLogger({ level, stream, format = 'json', node }: LoggerOptions): Logger {
   const lineOf = { json: jsonLine, relay: relayLine, text: textLine }[format]
   const least = level === 'silent' ? LEVELS.length : LEVELS.indexOf(level)
   let linesLost = 0
   const writer = (own: WrittenLevel): Logger[WrittenLevel] => {
     if (LEVELS.indexOf(own) < least) return silentLogger[own]
-    return (msg, fields) => {
+    return (msg, given) => {
+      const fields = node === undefined ? given : { node, ...given }
       try {
         stream.write(`${escapeControls(lineOf(own, msg, linesLost > 0 ? { ...fields, linesLost } : fields))}\n`)
         linesLost = 0
