@@ -1,11 +1,14 @@
+import { availableParallelism, totalmem } from 'node:os'
 import { isatty } from 'node:tty'
 import {
   drainMsOf,
   welcomeLines,
   onSupervisorGone,
   printStartLines,
+  resolveSiblings,
   resolveStart,
   runCommandLine,
+  runSiblings,
   startFailureText,
   onStopSignal,
   ShutdownController,
@@ -15,6 +18,7 @@ import type { Options, StartSettings, StopSignal } from '../cli/index.ts'
 import { escapeControls, stackOf } from '../base/index.ts'
 import type { Logger } from '../base/index.ts'
 import { chooseMemory, formatConfigError, readTextFile } from '../config/index.ts'
+import type { ConfigFailure } from '../config/index.ts'
 import { openRelay } from '../tools/lab/index.ts'
 import {
   ALLOCATOR_ENVIRONMENT,
@@ -48,7 +52,7 @@ const BAD_USAGE = 2
 
 /**
  * Runs the `gokeydb` command, from its arguments to its exit code.
- * @param main the file that Node.js runs, such as `src/main.ts`. The command `local` starts its nodes with this file
+ * @param main the file that Node.js runs, such as `src/main.ts`. Supervised nodes are started with this file
  */
 export async function run(main: string): Promise<void> {
   setHeapGrowth()
@@ -60,7 +64,7 @@ export async function run(main: string): Promise<void> {
     env: process.env,
     containerBytes: containerMemoryBytes(),
     nowMs,
-    runNode,
+    runNode: (options) => runNode(options, main),
     proveAt,
     // These three functions need libp2p or LevelDB, which are slow to load. So their modules are imported only when a
     // command calls them.
@@ -118,23 +122,35 @@ function limitMemory(
   }
 }
 
-/** Starts a node, which keeps the process running. @returns the exit code */
-async function runNode(options: Options): Promise<number> {
+function printErrors({ errors }: ConfigFailure): number {
+  for (const error of errors) process.stderr.write(`${formatConfigError(error)}\n`)
+  return BAD_USAGE
+}
+
+/** Starts a node, which keeps the process running, or supervises those of `--nodes`. @returns the exit code */
+async function runNode(options: Options, main: string): Promise<number> {
   const unfit = validateRuntime()
   if (unfit !== undefined) {
     process.stderr.write(`${unfit}\n`)
     return FAILED
   }
   const resolved = resolveStart(options, readTextFile)
-  if (!resolved.ok) {
-    for (const error of resolved.errors) process.stderr.write(`${formatConfigError(error)}\n`)
-    return BAD_USAGE
-  }
+  if (!resolved.ok) return printErrors(resolved)
+  const siblings = resolveSiblings(options, resolved.settings, {
+    args: process.argv.slice(2),
+    coreCount: availableParallelism(),
+    memoryBytes: Math.min(containerMemoryBytes(), totalmem()),
+    readFile: readTextFile
+  })
+  if (!siblings.ok) return printErrors(siblings)
   const log = createLogger({
     level: resolved.settings.logLevel,
     stream: stderrStream,
-    format: isatty(2) ? 'text' : 'json'
+    format: isatty(2) ? 'text' : 'json',
+    node: options.sibling && (resolved.settings.name ?? String(options.sibling.number))
   })
+  if (siblings.warning !== undefined) log.warn(siblings.warning)
+  if (siblings.nodes.length > 0) return runSiblings(siblings.nodes, main, log)
   const settings = limitMemory(fitToHeap(resolved.settings, log), log)
   if (settings === undefined) return BAD_USAGE
   const fail = (reason: string, exitCode = FAILED): never => {
@@ -175,9 +191,9 @@ async function runNode(options: Options): Promise<number> {
       stopSignals.signal(signal)
     }
     onSupervisorGone(() => {
-      stopSignals.stop('"gokeydb local", which started this node, has ended')
+      stopSignals.stop('the command that started this node has ended')
     })
-    if (process.argv.length === 2)
+    if (process.argv.length === 2 && options.sibling === undefined)
       printNotice(
         welcomeLines({
           ...node,

@@ -1,5 +1,5 @@
 import type { LocalNode } from '../../src/cli/local/resolve-local.ts'
-import { START_WARNING_MS, STOP_LIMIT_MS, Supervisor } from '../../src/cli/local/supervisor.ts'
+import { RESTART_MS, START_WARNING_MS, STOP_LIMIT_MS, Supervisor } from '../../src/cli/local/supervisor.ts'
 import type { ChildEvents } from '../../src/cli/local/supervisor.ts'
 import { expect, suite } from '../harness.ts'
 
@@ -8,6 +8,7 @@ class SupervisorFixture {
   readonly said: string[] = []
   readonly warned: string[] = []
   readonly killed: string[] = []
+  readonly spawned: string[] = []
   readonly logs = new Map<string, string[]>()
   readonly children = new Map<string, ChildEvents>()
   readonly #timers: Array<{ atMs: number; body: () => void }> = []
@@ -15,10 +16,13 @@ class SupervisorFixture {
   code: number | undefined
   #nowMs = 0
 
-  constructor(...names: string[]) {
+  constructor(...given: Array<string | { isService: true }>) {
+    const names = given.filter((each) => typeof each === 'string')
     const nodes = names.map((name): LocalNode => ({ name, dataDirectory: `/d/${name}`, ip: '127.0.0.1', args: [] }))
     this.supervisor = new Supervisor(nodes, {
+      isService: names.length < given.length,
       spawn: (node, events) => {
+        this.spawned.push(node.name)
         this.children.set(node.name, events)
         return {
           kill: (signal) => {
@@ -211,5 +215,48 @@ suite('the supervisor', ({ test }) => {
     stage.advance(START_WARNING_MS)
     expect.is(stage.warned.length, 1)
     expect.match(stage.warned[0] ?? '', /^b is not ready yet; see .*d\/b\/log\.jsonl$/)
+  })
+})
+
+suite('the supervisor of a service', ({ test }) => {
+  const start = (): SupervisorFixture => new SupervisorFixture('a', 'b', { isService: true })
+
+  test('restarts a node that crashes after it was ready, or is killed, until it is told to stop', async () => {
+    const stage = start()
+    stage.ready('a', 8080)
+    for (let round = 0; round < 2; round++) {
+      stage.child('a').onExit('exit code 1')
+      stage.child('b').onExit('SIGKILL')
+      if (round === 1) stage.supervisor.stop('SIGTERM')
+      stage.advance(RESTART_MS)
+    }
+    await settle()
+    expect.equal([stage.spawned, stage.code], [['a', 'b', 'a', 'b'], 0])
+  })
+
+  test('stops all if a node fails before it was ready', async () => {
+    const stage = start()
+    stage.child('b').onExit('exit code 1')
+    expect.equal(stage.killed, ['a SIGTERM'])
+    stage.child('a').onExit('exit code 0')
+    await settle()
+    expect.is(stage.code, 1)
+  })
+
+  test('continues without a node that has left, and exits with 2 once all have', async () => {
+    const stage = start()
+    stage.child('b').onExit('exit code 2')
+    stage.advance(RESTART_MS)
+    expect.equal([stage.spawned, stage.killed], [['a', 'b'], []])
+    stage.child('a').onExit('exit code 2')
+    await settle()
+    expect.is(stage.code, 2)
+  })
+
+  test('passes each signal on, and never kills a node that takes long to stop', () => {
+    const stage = start()
+    for (const signal of ['SIGINT', 'SIGHUP', 'SIGTERM'] as const) stage.supervisor.stop(signal)
+    stage.advance(100 * STOP_LIMIT_MS)
+    expect.equal(stage.killed, ['a SIGTERM', 'b SIGTERM', 'a SIGTERM', 'b SIGTERM'])
   })
 })

@@ -1,10 +1,8 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { PRIVATE_DIRECTORY_MODE, PRIVATE_FILE_MODE } from '../../base/index.ts'
-import { after as startTimer } from '../../client/database/index.ts'
-import type { Clock } from '../../tools/lab/index.ts'
 import { formatConfigError, readTextFile, SETTINGS, failureAt } from '../../config/index.ts'
-import { spawnNode } from '../local/child-process.ts'
+import { after, spawnNode } from '../local/child-process.ts'
 import { LOCAL_NODE_COUNT_DEFAULT } from '../local/local-file.ts'
 import { localLab } from '../local/local-lab.ts'
 import type { LocalHost } from '../local/local-lab.ts'
@@ -18,8 +16,7 @@ import { defineCommand } from '../parsing/command.ts'
 import { readOptions, START_EXIT_TEXT, START_FLAGS, startFlagsWithout } from '../start/options.ts'
 import type { Options } from '../start/options.ts'
 import { onStopSignal } from '../start/stop-signals.ts'
-
-const after: Clock['after'] = (delayMs, body) => ({ cancel: startTimer(delayMs, body) })
+import type { StopSignal } from '../start/stop-signals.ts'
 
 export const localCommand = defineCommand({
   usage: 'local [--nodes COUNT]',
@@ -40,6 +37,7 @@ them.`,
     },
     ...startFlagsWithout(
       'node',
+      'nodes',
       'name',
       'join',
       'mdns',
@@ -104,11 +102,9 @@ export async function runLocal(
     warn
   })
   const lab = localLab({ ...resolved, supervisor }, { nowMs, after, say }, keyProofs)
-  const stop = (signal: NodeJS.Signals): void => {
+  const stop = (signal: StopSignal): void => {
     lab.stop()
-    // A second stop signal kills the nodes. Closing a terminal can send SIGHUP twice, so a SIGHUP during the shutdown
-    // is ignored.
-    if (signal !== 'SIGHUP' || !supervisor.isStopping) supervisor.stop()
+    supervisor.stop(signal)
   }
   surviveClosedOutput([process.stdout, process.stderr])
   const stopListening = onStopSignal(stop)

@@ -8,11 +8,13 @@ function otherVariables(): string {
 
 export const startCommand = defineCommand({
   usage: '[start] [flags]',
-  summary: 'starts one node',
+  summary: 'starts one node, or one for each core',
   details: `  gokeydb -config=config.yaml -node=node1
       starts one node of the file
   gokeydb --data DIR --port 8081 --listen /ip4/127.0.0.1/tcp/9081 --join 127.0.0.1:9080
       starts a node without a file; without --join it bootstraps a cluster
+  gokeydb --nodes auto
+      starts a node for each core, with data in DIR/1, DIR/2, …, and restarts those that crash
 
 A flag overrides the environment, which overrides the file, which overrides the default.
 With --config, the flags --port, --redis-port, --listen and --announce set this node's own ports and

@@ -1,37 +1,35 @@
 import { spawn } from 'node:child_process'
+import { after as startTimer } from '../../client/database/index.ts'
 import { ALLOCATOR_ENVIRONMENT } from '../../ports/index.ts'
 import { ProcessFreezer } from '../../tools/lab/index.ts'
-import type { FaultLab } from '../../tools/lab/index.ts'
+import type { Clock, FaultLab } from '../../tools/lab/index.ts'
 import { splitLines } from './lines.ts'
-import type { LocalNode } from './resolve-local.ts'
-import type { Child, ChildEvents } from './supervisor.ts'
+import type { Child, ChildEvents, SupervisedNode } from './supervisor.ts'
+
+export const after: Clock['after'] = (delayMs, body) => ({ cancel: startTimer(delayMs, body) })
 
 /**
  * Starts a node as a child process. The child has its own process group, so that Ctrl-C at the terminal reaches it only
  * through the supervisor. The `ipc` channel closes when the supervisor exits for any reason, and the child then stops
- * (`onSupervisorGone`). It also carries the messages of the fault lab.
+ * (`onSupervisorGone`). It also carries the messages of the fault lab. Without a lab, the node is part of a service,
+ * and logs directly to this process's stderr.
  */
-export function spawnNode(
-  main: string,
-  node: LocalNode,
-  { onOutput, onLog, onExit }: ChildEvents,
-  lab: FaultLab
-): Child {
-  const env = { ...ALLOCATOR_ENVIRONMENT, ...process.env, ...node.env }
+export function spawnNode(main: string, node: SupervisedNode, events: ChildEvents, lab?: FaultLab): Child {
+  const env = { ...ALLOCATOR_ENVIRONMENT, ...process.env, GOKEYDB_NODES: '', ...node.env }
   const child = spawn(process.execPath, [main, ...node.args], {
     env,
     detached: true,
     windowsHide: true,
-    stdio: ['ignore', 'pipe', 'pipe', 'ipc']
+    stdio: ['ignore', 'pipe', lab === undefined ? 'inherit' : 'pipe', 'ipc']
   })
-  splitLines(child.stdout!, onOutput)
-  splitLines(child.stderr!, onLog)
+  splitLines(child.stdout!, events.onOutput)
+  if (child.stderr !== null) splitLines(child.stderr, events.onLog)
   let ended = false
   const end = (reason: string): void => {
     if (ended) return
     ended = true
-    onExit(reason)
-    lab.onExit(node.name)
+    events.onExit(reason)
+    lab?.onExit(node.name)
   }
   child.on('error', (error) => {
     if (child.pid === undefined) end(error.message)
@@ -41,14 +39,14 @@ export function spawnNode(
   }
   child.on('close', onEnded)
   child.on('message', (message) => {
-    lab.receive(node.name, message)
+    lab?.receive(node.name, message)
   })
   const freezer = new ProcessFreezer(child)
   // A message to a process that has just ended is dropped.
   const send: Child['send'] = (message) => {
     if (child.connected) child.send(message, () => {})
   }
-  send({ lab: 'hello' })
+  if (lab !== undefined) send({ lab: 'hello' })
   return {
     kill: (signal) => {
       // On Windows, SIGTERM would kill the node, whereas closing the channel stops it gracefully. Node.js emits no `close`
@@ -65,11 +63,10 @@ export function spawnNode(
 }
 
 /**
- * Calls `stop` when the supervisor has exited, so that no node keeps running. Does nothing in a process that `local`
- * did not start.
+ * Calls `stop` when the supervisor has exited, so that no node keeps running. Does nothing in a process without one.
  */
 export function onSupervisorGone(stop: () => void): void {
-  if (process.connected === undefined) return // not a child of `local`
+  if (process.connected === undefined) return
   if (!process.connected) {
     stop()
     return

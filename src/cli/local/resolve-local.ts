@@ -3,20 +3,15 @@ import { dialableIp, collectErrors, parseConfig, shareMemory, failureAt, variabl
 import type { ConfigError, ConfigFailure } from '../../config/index.ts'
 import { localFile } from './local-file.ts'
 import type { Files, LocalFile } from './local-file.ts'
+import type { SupervisedNode } from './supervisor.ts'
 import type { Options } from '../start/options.ts'
 import { readConfigFile, resolveStart, SINGLE_NODE_KEYS } from '../start/resolve-start.ts'
 import type { ReadFile, StartSettings } from '../start/resolve-start.ts'
 
 /** One of the nodes that the `local` command runs on this machine, each in its own process. */
-export interface LocalNode {
-  readonly name: string
-  readonly dataDirectory: string
+export interface LocalNode extends SupervisedNode {
   /** An address of this machine at which the node's HTTP port listens. */
   readonly ip: string
-  /** The arguments after the path of the program: `-config=… -node=…` and other options. */
-  readonly args: readonly string[]
-  /** Environment variables besides those of this process. */
-  readonly env?: Readonly<Record<string, string>>
 }
 
 export type LocalResult =

@@ -2,9 +2,18 @@ import { plainIfLocal } from '../requests/node-client.ts'
 import { relative } from 'node:path'
 import { assert } from '../../base/index.ts'
 import type { Clock, Processes, ProcessState, Timer, ToNode } from '../../tools/lab/index.ts'
-import type { LocalNode } from './resolve-local.ts'
+import type { StopSignal } from '../start/stop-signals.ts'
 import type { LogFile } from './log-file.ts'
 import { readLogLine, RepetitionFilter } from './log-line.ts'
+
+export interface SupervisedNode {
+  readonly name: string
+  readonly dataDirectory: string
+  /** The arguments after the path of the program. */
+  readonly args: readonly string[]
+  /** Environment variables besides those of this process. */
+  readonly env?: Readonly<Record<string, string>>
+}
 
 /** What the supervisor needs from a child process. */
 export interface Child {
@@ -26,8 +35,10 @@ export interface ChildEvents {
 
 /** The supervisor's access to processes, files, the terminal and the clock. Tests replace it with a fake. */
 export interface SupervisorIo extends Clock {
-  readonly spawn: (node: LocalNode, events: ChildEvents) => Child
-  readonly openLog: (node: LocalNode) => LogFile
+  /** Whether the nodes run unattended (`--nodes`): they are restarted after a crash, and take their time to stop. */
+  readonly isService?: boolean
+  readonly spawn: (node: SupervisedNode, events: ChildEvents) => Child
+  readonly openLog: (node: SupervisedNode) => LogFile
   /** The id of the living process that uses a data directory, if there is one. */
   readonly holderOf: (directory: string) => Promise<number | undefined>
   readonly say: (line: string) => void
@@ -46,13 +57,16 @@ export const START_WARNING_MS = 15_000
  * supervisor.
  */
 export const HOLDER_EVERY_MS = 500
+/** How long a crashed node of a service stays down, in ms, so that one that keeps crashing leaves the cores free. */
+export const RESTART_MS = 2000
 
 interface Run {
-  readonly node: LocalNode
+  readonly node: SupervisedNode
   log: LogFile
   child?: Child | undefined
   state: 'starting' | 'listening' | 'ready' | 'stopped'
   http?: string | undefined
+  wasReady?: boolean
   lastError?: string | undefined
   /**
    * Set when the fault lab kills the node, until its next process starts. `restarting`: start it again as soon as the
@@ -68,10 +82,7 @@ interface Run {
   holderTimer?: Timer | undefined
 }
 
-/**
- * Runs all nodes of a configuration file as child processes: shows their addresses, writes their logs, and stops them
- * together.
- */
+/** Runs nodes as child processes: shows their addresses, writes their logs, and stops them together. */
 export class Supervisor implements Processes {
   readonly #io: SupervisorIo
   readonly #runs: readonly Run[]
@@ -79,34 +90,33 @@ export class Supervisor implements Processes {
   readonly #ended = Promise.withResolvers<number>()
   #stopping = false
   #summarised = false
+  readonly #exitCodes: number[] = []
   readonly #timers: Timer[] = []
 
-  constructor(nodes: readonly LocalNode[], io: SupervisorIo) {
+  constructor(nodes: readonly SupervisedNode[], io: SupervisorIo) {
     this.#io = io
     this.#runs = nodes.map((node) => ({ node, log: io.openLog(node), state: 'starting' }))
   }
 
   /**
    * Starts every node. Resolves once all have exited, with the exit code: 0 after `stop`, or 1 if all exited
-   * unexpectedly.
+   * unexpectedly. A service has 1 if a node has failed, and 2 if all had left their cluster before.
    */
   start(): Promise<number> {
-    this.#timers.push(
-      this.#io.after(START_WARNING_MS, () => {
-        this.#warnUnreadyNodes()
-      })
-    )
+    if (!this.#io.isService) this.#timers.push(this.#io.after(START_WARNING_MS, () => this.#warnUnreadyNodes()))
     for (const run of this.#runs) this.#spawn(run, run.node)
     return this.#ended.promise
   }
 
   /**
    * Signals all nodes to stop, and kills those that still run after `STOP_LIMIT_MS`. A second call kills them
-   * immediately.
+   * immediately. A service only passes each signal on. SIGHUP is never a second signal: a closed terminal may send two.
    */
-  stop(): void {
-    if (this.#stopping) {
-      this.#signal('SIGKILL')
+  stop(signal?: StopSignal): void {
+    if (this.#stopping && signal === 'SIGHUP') return
+    if (this.#stopping || this.#io.isService) {
+      this.#stopping = true
+      this.#signal(this.#io.isService ? 'SIGTERM' : 'SIGKILL')
       return
     }
     this.#stopping = true
@@ -120,11 +130,6 @@ export class Supervisor implements Processes {
       })
     )
     if (this.#running().length === 0) this.#finish()
-  }
-
-  /** Whether `stop` has been called. */
-  get isStopping(): boolean {
-    return this.#stopping
   }
 
   /** The address that the node has announced, or undefined if it has never listened. */
@@ -174,7 +179,7 @@ export class Supervisor implements Processes {
     return run
   }
 
-  #spawn(run: Run, node: LocalNode): void {
+  #spawn(run: Run, node: SupervisedNode): void {
     run.child = this.#io.spawn(node, {
       onOutput: (line) => {
         this.#onOutput(run, line)
@@ -183,7 +188,8 @@ export class Supervisor implements Processes {
         this.#onLog(run, line)
       },
       onExit: (reason) => {
-        this.#onExit(run, reason)
+        if (this.#io.isService) this.#onServiceExit(run, reason)
+        else this.#onExit(run, reason)
       }
     })
   }
@@ -216,8 +222,9 @@ export class Supervisor implements Processes {
     }
     run.state = word === 'ready' ? 'ready' : 'listening'
     run.http = http
+    run.wasReady ||= word === 'ready'
     this.#io.say(line)
-    this.#printSummary()
+    if (!this.#io.isService) this.#printSummary()
   }
 
   #onLog(run: Run, line: string): void {
@@ -250,6 +257,31 @@ export class Supervisor implements Processes {
     }
     if (this.#running().length > 0) this.#printSummary()
     else if (this.#stopping || this.#runs.every(({ lab }) => lab === undefined)) this.#finish()
+  }
+
+  /**
+   * A node that was stopped (exit code 0) or has left its cluster (2) stays down. One that fails before it was ever
+   * ready, as at a port in use, stops all: a machine that starts without some of its nodes would look healthy.
+   */
+  #onServiceExit(run: Run, reason: string): void {
+    const code = reason === 'exit code 0' ? 0 : reason === 'exit code 2' ? 2 : 1
+    const hasCrashed = code === 1 && !this.#stopping
+    const restarts = hasCrashed && (run.wasReady === true || reason.startsWith('SIG'))
+    const outcome = restarts ? 'is restarted' : hasCrashed ? 'all nodes are stopped' : 'stays down'
+    if (!this.#stopping) this.#io.warn(`the node in ${run.node.dataDirectory} has ended (${reason}), and ${outcome}`)
+    run.child = undefined
+    run.state = restarts ? 'starting' : 'stopped'
+    if (restarts) {
+      this.#io.after(RESTART_MS, () =>
+        this.#stopping ? this.#onServiceExit(run, 'exit code 0') : this.#spawn(run, run.node)
+      )
+      return
+    }
+    // A node that has only just been spawned has no handler for the signal yet.
+    this.#exitCodes.push(reason === 'SIGTERM' ? 0 : code)
+    if (hasCrashed) this.stop()
+    if (this.#running().length > 0) return
+    this.#ended.resolve(this.#exitCodes.includes(1) ? 1 : Math.min(...this.#exitCodes))
   }
 
   /**

@@ -20,6 +20,8 @@ const PREFIX = 'GOKEYDB_'
  */
 const VARIABLES: Readonly<Record<string, 'text' | 'path' | 'data'>> = {
   GOKEYDB_NODE: 'text',
+  GOKEYDB_NODES: 'text',
+  GOKEYDB_SIBLING: 'text',
   GOKEYDB_NAME: 'text',
   GOKEYDB_LEAVE: 'text',
   GOKEYDB_INSECURE: 'text',

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { cleanText, OVERRIDABLE_KEYS, SAFEGUARD_KEYS, SETTINGS, variableOf } from '../../config/index.ts'
-import type { KeyOverride, SettingNamer } from '../../config/index.ts'
+import type { KeyOverride, SettingNamer, Sibling } from '../../config/index.ts'
 import { TUNING } from '../../ports/index.ts'
 import type { ArgumentReader } from '../parsing/argument-reader.ts'
 import type { Flags } from '../parsing/flag.ts'
@@ -19,14 +19,16 @@ export interface Options {
   readonly config: string | undefined
   readonly node: GivenValue | undefined
   readonly name: GivenValue | undefined
-  /** The number of nodes that `gokeydb local` is to run. */
+  /** The number of nodes that the command is to run. */
   readonly nodeCount: GivenValue | undefined
+  /** Which of them this process is. Its supervisor says so in `GOKEYDB_SIBLING`, such as `2/4`. */
+  readonly sibling?: Sibling
   readonly logLevel: GivenValue | undefined
   /** The setting given by the flag `--leave`. The flag takes no value, so it is recorded as `1`. */
   readonly leave: GivenValue | undefined
   readonly insecure: GivenValue | undefined
   /** The text that `gokeydb join` was given. */
-  readonly invite?: GivenValue
+  readonly invite?: GivenValue | undefined
   readonly environment: readonly KeyOverride[]
   /** Keys of the configuration file that flags set. */
   readonly flags: readonly KeyOverride[]
@@ -45,6 +47,11 @@ export const START_FLAGS = {
     value: 'NAME',
     variable: 'GOKEYDB_NAME',
     help: 'this node\'s name (without --config); "node-" and the end of its peer id if left out'
+  },
+  nodes: {
+    value: 'COUNT',
+    variable: 'GOKEYDB_NODES',
+    help: 'runs that many nodes, or with auto one for each core; ports are counted up, and --expect counts machines'
   },
   data: {
     value: 'DIR',
@@ -255,7 +262,9 @@ export function readOptions(args: ArgumentReader): Options {
     resolve(clientData) !== resolve(SETTINGS['storage.path'].default)
   )
     args.reject('GOKEYDB_DATA', 'does not say where a node stores its data; give --data or GOKEYDB_STORAGE_PATH')
+  const [, number, count] = /^(\d+)\/(\d+)$/.exec(args.variable('GOKEYDB_SIBLING') ?? '') ?? []
   return {
+    ...(number !== undefined && { sibling: { number: Number(number), count: Number(count) } }),
     config: one('config')?.value,
     node: one('node'),
     name: one('name'),

@@ -16,6 +16,7 @@ import {
   readSecret,
   readTls,
   show,
+  siblingSettings,
   standaloneSettings,
   failureAt
 } from '../../config/index.ts'
@@ -79,7 +80,7 @@ export function resolveStart(options: Options, readFile: ReadFile): StartResult 
   const sourceOf = (key: string): string | undefined =>
     [...options.flags, ...options.environment].find((given) => given.key === key)?.source
   const { nameOf = (key) => sourceOf(key) ?? FLAG_OF_KEY.get(key) ?? key } = options
-  const result = resolveWithInvite({ ...options, nameOf }, readFile)
+  const result = resolveWithInvite({ ...options, nameOf, invite: ownInvite(options) }, readFile)
   if (!result.ok) return result
   const { settings } = result
   const reject = (key: SettingKey, message: string): StartResult => failureAt(sourceOf(key) ?? key, message)
@@ -96,6 +97,14 @@ export function resolveStart(options: Options, readFile: ReadFile): StartResult 
     )
   // A member without replicas only makes outgoing connections, and has no data to move when it stops.
   return { ...result, settings: { ...settings, listen: [], announce: [], leave: false } }
+}
+
+/** An invite admits one node, so siblings share a list. It is matched from the end, where the new nodes are. */
+function ownInvite({ invite, nodeCount, sibling }: Options): GivenValue | undefined {
+  if (invite === undefined || (nodeCount ?? sibling) === undefined) return invite
+  const texts = invite.value.split(',').filter((text) => text.trim() !== '')
+  const value = texts.at(sibling === undefined ? 0 : sibling.number - sibling.count - 1)
+  return value === undefined ? undefined : { ...invite, value }
 }
 
 function resolveWithInvite(options: Options, readFile: ReadFile): StartResult {
@@ -156,8 +165,9 @@ function resolveOwn(options: Options, readFile: ReadFile): StartResult {
   const logLevel = readLogLevel(options.logLevel, report)
   const leave = readSwitch(options.leave, report)
   const isInsecure = readSwitch(options.insecure, report)
-  const settings =
+  const single =
     options.config === undefined ? withoutFile(options, report) : withFile(options, options.config, readFile, report)
+  const settings = single && options.sibling ? siblingSettings(single, options.sibling) : single
   if (settings !== undefined) {
     checkOwnPorts(settings, report)
     checkLiteralPath(settings, report)

@@ -9,4 +9,15 @@ suite('stop signals', ({ test }) => {
     stopListening()
     expect.equal(handled, ['SIGINT', 'SIGTERM'])
   })
+
+  test('count a SIGTERM from systemd once although the supervisor forwards it too', () => {
+    const handled: string[] = []
+    const { connected } = process
+    const stopListening = onStopSignal((signal) => handled.push(signal))
+    process.connected = true
+    for (const signal of ['SIGTERM', 'SIGTERM'] as const) process.emit(signal, signal)
+    process.connected = connected
+    stopListening()
+    expect.equal(handled, ['SIGTERM'])
+  })
 })
