@@ -117,6 +117,12 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     acceptance('two-nodes/main'),
     'two nodes of an earlier release upgrade, and lose a disk'
   ),
+  cores: row(
+    'rest',
+    30,
+    acceptance('cores/main'),
+    'three machines with `--nodes 4` are each lost, and restarted (needs iproute2)'
+  ),
   kubo: row('rest', 10, acceptance('kubo/main'), 'Kubo, a libp2p peer in Go, pings a node (needs micromamba)'),
   'zone-latency': row('rest', 10, acceptance('zone-latency/main'), 'what the distance between zones costs, simulated'),
   peers: row(

@@ -43,6 +43,7 @@ jobs:
           - name: links
           - name: zones
           - name: machines
+          - name: cores
           - name: two-nodes
           - name: bootstrap
           - name: deploys
