@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { exitWithTotals, reportCheck, runMain } from '../../acceptance/checks.ts'
 import { enterNamespace, OPTIONS_USAGE, parseRunOptions } from '../../acceptance/matrix/options.ts'
 import type { RunOptions } from '../../acceptance/matrix/options.ts'
+import { enterSwitchNamespace } from '../../support/machine-cluster.ts'
 import { UsageError } from '../../support/options.ts'
 import { run } from '../../support/programs.ts'
 import { measureEndurance } from './endurance.ts'
@@ -14,7 +15,7 @@ import { measureBlock, measureCrashes, measureLongLink, measureNetworkGaps } fro
 import { measureIdleNodes, measureIdleWatches } from './idle.ts'
 import { measureLargeData } from './large-data.ts'
 import { measureRepairCost } from './repair.ts'
-import { measureScaleOut, measureScaleOutLimit, plotScaleOut } from './scale-out.ts'
+import { measureCores, measureScaleOut, measureScaleOutLimit, plotScaleOut } from './scale-out.ts'
 import { measureMoves, measureScaling } from './scaling.ts'
 import { measureSetsDuringScrub } from './scrub.ts'
 import { writeSteadily } from './steady-writes.ts'
@@ -30,6 +31,13 @@ const TARGETS: Readonly<Record<string, Target>> = {
   'scale-out': ['twelve nodes have three times the capacity of three (needs micromamba)', measureScaleOut],
   'scale-out-limit': ['the same ratios for four separate clusters of three (no target)', measureScaleOutLimit],
   'scale-out-plot': ["draws the README's plot, from 3 to 12 nodes (no target)", plotScaleOut],
+  cores: [
+    'three machines with four nodes each have 2.5 times the capacity of one node each',
+    (options) => {
+      enterSwitchNamespace(import.meta.url)
+      return measureCores(options)
+    }
+  ],
   scale: ['while nodes and partitions double and halve, p50 and p99 rise at most 5 times', measureScaling],
   moves: ['with a gigabyte, load at most doubles the time of a move, and a move at most doubles p99', measureMoves],
   crashes: ['after each of 200 crashes, all nodes are ready within 2 s', measureCrashes],

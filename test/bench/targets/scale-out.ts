@@ -11,6 +11,7 @@ import type { RunOptions } from '../../acceptance/matrix/options.ts'
 import { eventually, freePorts, MAIN, temporaryDirectory } from '../../process/processes.ts'
 import { Cluster } from '../../support/cluster.ts'
 import { waitForMasters } from '../../support/gokeydb-system.ts'
+import { makeMachines } from '../../support/machine-cluster.ts'
 import { drawPlot } from '../../support/plot.ts'
 import { run } from '../../support/programs.ts'
 import { keyCountOf, requestOf, VALUE_BYTES } from '../../support/requests.ts'
@@ -192,6 +193,20 @@ async function startGoKeyDb(nodes: number): Promise<Side> {
   return sideOf({ urls: cluster.urls, pids: cluster.pids, masters, firstClusterPort, stop: () => cluster.stop() })
 }
 
+/** Three machines, each with one command that runs a third of the nodes. */
+async function startMachines(nodes: number): Promise<Side> {
+  const machines = await makeMachines(Math.floor(nodes / REPLICA_COUNT))
+  const urls = machines.flatMap((machine) => machine.urls)
+  for (const machine of machines) machine.start()
+  const isReady = ({ command, urls: own }: (typeof machines)[number]): boolean =>
+    command.out.match(/^ready /gm)?.length === own.length
+  await eventually('all nodes are ready', () => machines.every(isReady), 180_000)
+  await waitForMasters(urls[0]!, { nodes: urls.length, partitions: 'auto', placement: 'automatic' })
+  const pids = machines.flatMap((machine) => machine.pids)
+  const stop = (): Promise<unknown> => Promise.all(machines.map((machine) => machine.stop()))
+  return sideOf({ urls, pids, masters: [], firstClusterPort: 0, stop })
+}
+
 /** Valkey Cluster with two asynchronous replicas for each master. Every node syncs every write. */
 async function startValkey(nodes: number): Promise<Side> {
   const programs = await installCondaPrograms([VALKEY])
@@ -251,6 +266,23 @@ export async function measureScaleOut({ nodes = 12, only }: RunOptions): Promise
   const head = `| clients | 3 nodes | ${nodes} nodes | ratio | target | ratio of Valkey Cluster |\n|${' --- |'.repeat(6)}`
   const table = `\n${head}\n${lines.join('\n')}`
   if (missed.length > 0) throw new Error(`below the target: ${missed.join('; ')}${table}`)
+  return table
+}
+
+const CORES_RATIO_MIN = 2.5
+
+/** Compares `gokeydb --nodes 4` on three machines with one node on each. `--minutes` limits each warm-up. */
+export async function measureCores({ nodes = 12, only, minutes }: RunOptions): Promise<string> {
+  const rows = ROUTED_ROWS.filter(([title]) => title.startsWith('`connect`') && title.includes(only))
+  const seconds = minutes === undefined ? undefined : (60 * minutes) / nodes
+  const warmUpSeconds = seconds === undefined ? WARM_UP_SECONDS : { first: seconds, later: seconds }
+  const comparisons = await compare(rows, startMachines, nodes, warmUpSeconds)
+  const lines = comparisons.map(
+    ({ small, large, ratio }, at) =>
+      `| ${[rows[at]![0], Math.round(small), Math.round(large), ratio.toFixed(2)].join(' | ')} |`
+  )
+  const table = `\n| clients | 3 nodes | ${nodes} nodes | ratio |\n|${' --- |'.repeat(4)}\n${lines.join('\n')}`
+  if (comparisons.some(({ ratio }) => ratio < CORES_RATIO_MIN)) throw new Error(`below the target${table}`)
   return table
 }
 
