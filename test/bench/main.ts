@@ -1,16 +1,11 @@
 /** `npm run bench`: prints Markdown to stdout, and its progress to stderr. See docs/internals/benchmarking.md. */
-import { availableParallelism, cpus } from 'node:os'
-import { Command, InvalidArgumentError, Option } from 'commander'
-import { countText } from '../../src/base/index.ts'
-import { Terminal } from '../../src/cli/output/terminal.ts'
-import { barText } from '../../src/cli/output/text.ts'
-import { NotInstalledError } from '../support/programs.ts'
+import { Command, Option } from 'commander'
 import type { Layout } from '../support/gokeydb-system.ts'
-import { UsageError } from '../support/options.ts'
+import { exitAfter, formatCaption, helpLine, integer, list, partitionCount, TerminalReporter } from './front-end.ts'
 import { findLosses, findMeanLosses, formatMeans } from './ratchet.ts'
 import { formatDetails, formatSummary } from './report.ts'
 import { BenchmarkRunner } from './runner.ts'
-import type { Reporter, SystemLauncher } from './runner.ts'
+import type { SystemLauncher } from './runner.ts'
 import { prepareSystem, SYSTEMS } from './systems.ts'
 import { DEFAULT_WORKLOADS, RATCHET_WORKLOADS, WORKLOADS } from './workloads.ts'
 
@@ -23,19 +18,6 @@ interface Flags extends Readonly<Record<'nodes' | 'clusters' | 'rounds' | 'secon
   readonly simultaneous?: true
 }
 
-const integer =
-  (min: number) =>
-  (text: string): number => {
-    if (!/^\d+$/.test(text) || Number(text) < min) throw new InvalidArgumentError(`Give an integer from ${min}.`)
-    return Number(text)
-  }
-const partitionCount = (text: string): Layout['partitions'] => (text === 'auto' ? text : integer(1)(text))
-const list =
-  <Item>(parse: (text: string) => Item) =>
-  (text: string): Item[] =>
-    [...new Set(text.split(','))].map(parse)
-
-const helpLine = (name: string, text: string): string => `  ${name.padEnd(18)}${text}`
 const TABLES_HELP = [
   '\nWorkloads:',
   ...Object.entries(WORKLOADS).map(([name, { title }]) => helpLine(name, title)),
@@ -79,16 +61,6 @@ const command = new Command('npm run bench --')
   .addHelpText('after', TABLES_HELP)
   .parse()
 
-function formatCaption(flags: Flags, launchers: readonly SystemLauncher[]): string {
-  const args = process.argv.slice(2)
-  const invocation = args.length === 0 ? 'npm run bench' : `npm run bench -- ${args.join(' ')}`
-  const versions = new Set([...launchers.map(({ version }) => version), `Node.js ${process.versions.node}`])
-  return [
-    `Measured by \`${invocation}\` on ${new Date().toISOString().slice(0, 10)}: medians of ${countText(flags.clusters * flags.rounds, 'round')} of ${flags.seconds} s.`,
-    `Servers and clients share ${availableParallelism()} cores (${cpus()[0]?.model}). ${[...versions].join(', ')}.`
-  ].join('\n')
-}
-
 /** Runs the named workloads. @returns a message for each error and performance regression */
 async function runBenchmark(names: readonly string[], flags: Flags): Promise<string[]> {
   const workloads = (names.length > 0 ? names : flags.ratchet ? RATCHET_WORKLOADS : DEFAULT_WORKLOADS).map(
@@ -103,39 +75,19 @@ async function runBenchmark(names: readonly string[], flags: Flags): Promise<str
     via: 'other',
     flags: flags.memory === undefined ? [] : [`--memory=${flags.memory}`]
   }))
-  const terminal = new Terminal(process.stderr)
-  const draw = terminal.redraw ?? terminal.say
-  const errors: string[] = []
-  const reporter: Reporter = {
-    progress(share, activity) {
-      draw(`${barText(share)} ${Math.round(performance.now() / 1000)} s  ${activity}`)
-    },
-    error(message) {
-      errors.push(message)
-      terminal.say(message)
-    }
-  }
+  const reporter = new TerminalReporter()
+  const { errors } = reporter
   const launchers: SystemLauncher[] = []
-  for (const name of flags.systems) {
-    reporter.progress(0, `preparing ${name}`)
-    launchers.push(...(await prepareSystem(name, layouts).finally(() => terminal.redraw?.(''))))
-  }
+  for (const name of flags.systems) launchers.push(...(await reporter.preparing(name, prepareSystem(name, layouts))))
   const rows = await new BenchmarkRunner(launchers, { ...flags, warmUpSeconds: flags.warmUp }, reporter).run(workloads)
-  reporter.progress(1, 'done')
-  terminal.end()
+  reporter.end()
   const titles = launchers.map(({ title }) => title)
-  console.log([formatSummary(titles, rows), formatCaption(flags, launchers), formatDetails(titles, rows)].join('\n\n'))
+  const caption = formatCaption(flags.clusters * flags.rounds, flags.seconds, launchers)
+  console.log([formatSummary(titles, rows), caption, formatDetails(titles, rows)].join('\n\n'))
   if (!flags.ratchet) return errors
   console.log(`\n${formatMeans(rows)}`)
   if (errors.push(...findLosses(rows), ...findMeanLosses(rows)) === 0) console.log('\nNo significant loss.')
   return errors
 }
 
-try {
-  const errors = await runBenchmark(command.args, command.opts<Flags>())
-  for (const error of errors) console.log(`\nFAILED: ${error}`)
-  process.exit(errors.length === 0 ? 0 : 1)
-} catch (error) {
-  if (!(error instanceof UsageError || error instanceof NotInstalledError)) throw error
-  command.error(error.message)
-}
+await exitAfter(command, () => runBenchmark(command.args, command.opts<Flags>()))
