@@ -4,6 +4,7 @@ import { findLosses, findMeanLosses } from './ratchet.ts'
 import { formatDetails, formatSummary } from './report.ts'
 import { BenchmarkRunner } from './runner.ts'
 import type { Row, Run, Sample, Workload } from './runner.ts'
+import { WarmUp } from './warm-up.ts'
 
 const workload: Workload = { title: 'Sets', prepare: () => undefined }
 
@@ -54,6 +55,31 @@ suite('the report', ({ test }) => {
       '|  | b | 2,000/s | ± 50 % | 10 ms | 100 µs | – | – |',
       '|  | *a ÷ b* | 2.00× |  | 1.00× | 0.50× | – | – |'
     ])
+  })
+})
+
+suite('the warm-up', ({ test }) => {
+  /** The number of steps of a second, with windows of 5 s. */
+  function countSteps(rateAt: (step: number) => number, isCompiled = false): number {
+    const warmUp = new WarmUp(5, { isCompiled })
+    let step = 0
+    while (!warmUp.isOver) warmUp.add(rateAt(++step), 1)
+    return step
+  }
+
+  test('lasts until two windows are level, and one slow step does not end it', () => {
+    expect.is(
+      countSteps(() => 100),
+      10
+    )
+    expect.is(
+      countSteps((step) => (step === 12 ? 5 : Math.min(step, 20))),
+      28
+    )
+  })
+
+  test('has a limit, which is one window for a compiled system', () => {
+    expect.equal([countSteps((step) => step), countSteps((step) => step, true)], [40, 5])
   })
 })
 

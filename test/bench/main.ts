@@ -47,15 +47,17 @@ const command = new Command('npm run bench --')
   .addOption(new Option('--one-master', 'one node is the master of 4 partitions').implies({ partitions: [4] }))
   .option('--memory <size>', 'the limit of each node, such as 256MiB')
   .option('--rounds <n>', 'of each workload on each cluster', integer(1), 5)
-  .option('--seconds <n>', 'of a round', integer(1), 1)
-  .option('--warm-up <n>', 'seconds for each workload; several times as many for new nodes', integer(0), 3)
+  .option('--seconds <n>', 'of a round', integer(1), 2)
+  .option('--warm-up <n>', 'lasts until the rate of n seconds is level with that of the n before', integer(0), 5)
   .option('--simultaneous', 'loads all systems at once: lower rates, but less noise in the ratios of two builds')
   .option('--clusters <n>', 'repeats everything on new processes', integer(1), 1)
   .addOption(
     new Option('--ratchet', 'compares with the baseline on 3 clusters, and fails on a significant loss').implies({
       systems: ['gokeydb', 'baseline'],
       partitions: [16], // the baseline does not know `auto`
-      clusters: 3
+      clusters: 3,
+      seconds: 1,
+      warmUp: 3
     })
   )
   .addHelpText('after', TABLES_HELP)

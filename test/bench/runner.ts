@@ -1,6 +1,7 @@
 /** Runs workloads on systems in alternating rounds, so that a change in the machine's speed affects all alike. */
 import type { System } from '../support/system.ts'
 import { cpuSeconds, residentMib, waitUntilIdle } from '../support/usage.ts'
+import { WarmUp } from './warm-up.ts'
 
 /** What a client reports of one run. `count` and `perSecond` cover only successful operations. */
 export interface Run {
@@ -24,6 +25,8 @@ export interface Workload {
    * A round counts as one operation, and its result is shown as a duration.
    */
   readonly isFault?: true
+  /** Set for a workload whose rate depends on what its systems have run before, so that it gets new ones. */
+  readonly needsNewSystems?: true
   /**
    * Creates the client that runs this workload against `system`.
    * @returns undefined if the system does not support the workload
@@ -58,6 +61,7 @@ export interface Schedule {
   readonly clusters: number
   readonly rounds: number
   readonly seconds: number
+  /** The window of the warm-up (see `WarmUp`). 0 skips it. */
   readonly warmUpSeconds: number
   /**
    * Whether all systems are loaded at the same time. Changes in the machine's speed then cancel in the ratios, but the
@@ -78,10 +82,12 @@ export interface Reporter {
 
 /** The rate, in operations per second, that is assumed for a load before its first run. */
 const FIRST_PER_SECOND = 500
+/** The least window of a new system's warm-up. A process that has compiled nothing gains too slowly for a shorter one. */
+const FIRST_WARM_UP_SECONDS_MIN = 1
 
 /** Takes the samples of one workload on one system. */
 interface Sampler {
-  /** Runs the load for about a second. @returns whether the system needs more warm-up */
+  /** Runs one step of the warm-up. @returns whether the system needs more warm-up */
   warmUp?(): Promise<boolean>
   sample(seconds: number): Promise<Sample | undefined>
   close?(): Promise<void> | undefined
@@ -96,21 +102,23 @@ async function prepareSampler(workload: Workload, system: System, warmUpSeconds:
     perSecond = result.perSecond
     return result
   }
-  let warmUpMs = 1000 * warmUpSeconds
+  // Short rounds get short checks for idleness, which would otherwise take longer than the rounds.
+  const settle = (seconds: number): Promise<void> => waitUntilIdle(system.pids, 100 * Math.min(1, seconds))
+  const warmUp = new WarmUp(warmUpSeconds, { isCompiled: system.main === undefined })
   return {
     async warmUp() {
-      if (warmUpMs <= 0) return false
+      if (warmUp.isOver) return false
       const startMs = performance.now()
-      await run(1)
-      warmUpMs -= performance.now() - startMs
-      if (warmUpMs <= 0) await waitUntilIdle(system.pids)
-      return warmUpMs > 0
+      const result = await run(warmUp.stepSeconds)
+      warmUp.add(result.perSecond, (performance.now() - startMs) / 1000)
+      if (warmUp.isOver) await settle(warmUpSeconds)
+      return !warmUp.isOver
     },
     async sample(seconds) {
       const [serversBefore, clientBefore] = [cpuSeconds(system.pids), cpuSeconds([process.pid])]
       const result = await run(seconds)
       if (result.count === 0) throw new Error(`no operation has succeeded at ${system.url}`)
-      await waitUntilIdle(system.pids)
+      await settle(seconds)
       return {
         ...result,
         serverCpuUs: (1e6 * (cpuSeconds(system.pids) - serversBefore)) / result.count,
@@ -151,6 +159,7 @@ export class BenchmarkRunner {
     for (let cluster = 0; cluster < clusters; cluster++) {
       for (const [index, row] of rows.entries()) {
         try {
+          if (row.workload.needsNewSystems) await this.#stopSystems()
           await this.#measure(row, cluster, (share, activity) => {
             const total = (cluster + (index + share) / rows.length) / clusters
             this.#reporter.progress(total, `${row.workload.title}: ${activity}`)
@@ -209,10 +218,9 @@ export class BenchmarkRunner {
     const running = this.#running.get(launcher)
     const system = running ?? (await launcher.start())
     this.#running.set(launcher, system)
-    // Warm a new GoKeyDB cluster up for longer: V8 optimizes each node separately, on shared cores. Three nodes need
-    // about 20 s, which is seven times the default warm-up.
-    const factor = running === undefined && system.main !== undefined ? 4 + system.pids.length : 1
-    return prepareSampler(workload, system, factor * this.#schedule.warmUpSeconds)
+    const { warmUpSeconds } = this.#schedule
+    const secondsMin = running === undefined && warmUpSeconds > 0 ? FIRST_WARM_UP_SECONDS_MIN : 0
+    return prepareSampler(workload, system, Math.max(secondsMin, warmUpSeconds))
   }
 
   async #stopSystems(): Promise<void> {

@@ -78,14 +78,17 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   lpush: { title: 'LPUSH, 50 connections', prepare: command('lpush l value') },
   jobs: {
     title: 'BullMQ jobs, added and completed',
+    needsNewSystems: true,
     prepare: ({ redisPorts, redisDatabase = 0 }) => redisPorts && jobsLoad(redisPorts[0], redisDatabase)
   },
   queue: {
     title: 'Jobs of db.queue, added and completed',
+    needsNewSystems: true,
     prepare: (system) => (system.main === undefined ? undefined : queueLoad(system.main, system))
   },
   'jobs-db0': {
     title: 'BullMQ jobs in database 0, without a tag',
+    needsNewSystems: true,
     prepare: ({ redisPorts }) => redisPorts && jobsLoad(redisPorts[0], 0)
   },
   pubsub: {

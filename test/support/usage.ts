@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 /** `/proc/PID/stat` counts CPU time in clock ticks. Their rate is the same on every current Linux. */
 const TICKS_PER_SECOND = 100
 
-const IDLE = { sampleMs: 100, limitMs: 1000, coreShareMax: 0.1 }
+const IDLE = { sampleCountMax: 10, coreShareMax: 0.1 }
 
 /** The total user and system time of these processes, and of their children that have exited. See proc(5). */
 export function cpuSeconds(pids: readonly number[]): number {
@@ -26,12 +26,12 @@ export function trackCpuUtilization(): () => number {
   return () => (100 * (readBusyMs() - busyMs)) / (cpus().length * (performance.now() - startMs))
 }
 
-/** Waits up to a second for deferred work, such as compactions, which would slow down the next measurement. */
-export async function waitUntilIdle(pids: readonly number[]): Promise<void> {
-  for (let waitedMs = 0; waitedMs < IDLE.limitMs; waitedMs += IDLE.sampleMs) {
+/** Waits up to ten samples for deferred work, such as compactions, which would slow down the next measurement. */
+export async function waitUntilIdle(pids: readonly number[], sampleMs = 100): Promise<void> {
+  for (let count = 0; count < IDLE.sampleCountMax; count++) {
     const before = cpuSeconds(pids)
-    await sleep(IDLE.sampleMs)
-    if (Math.round((cpuSeconds(pids) - before) * 1000) <= IDLE.coreShareMax * IDLE.sampleMs * pids.length) return
+    await sleep(sampleMs)
+    if (Math.round((cpuSeconds(pids) - before) * 1000) <= IDLE.coreShareMax * sampleMs * pids.length) return
   }
 }
 

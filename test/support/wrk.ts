@@ -14,7 +14,7 @@ type WrkResult = Readonly<Record<'count' | 'perSecond' | 'p50Ms' | 'p99Ms' | 'sl
 
 interface WrkOptions {
   readonly connections: number
-  /** The duration of the run. Must be an integer. */
+  /** The duration of the run. It is rounded up, because wrk takes only whole seconds. */
   readonly seconds: number
   /** Called with wrk's child process when it starts. */
   readonly onStart?: (generator: ChildProcess) => void
@@ -66,7 +66,18 @@ export function prepareWrkRequests(
   writeFileSync(script, SCRIPT)
   writeFileSync(file, Buffer.concat(encoded.flatMap((bytes) => [Buffer.from(`${bytes.length}\n`), bytes])))
   return async ({ connections, seconds, onStart }) => {
-    const args = ['-t1', `-c${connections}`, `-d${seconds}s`, '--timeout', '10s', '-s', script, base, '--', file]
+    const args = [
+      '-t1',
+      `-c${connections}`,
+      `-d${Math.ceil(seconds)}s`,
+      '--timeout',
+      '10s',
+      '-s',
+      script,
+      base,
+      '--',
+      file
+    ]
     const running = promisify(execFile)('wrk', args)
     endWithTests(running.child)
     onStart?.(running.child)

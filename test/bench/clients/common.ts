@@ -14,3 +14,14 @@ export async function timeOperations(count: number, work: () => Promise<unknown>
   await work()
   return { count, perSecond: (1000 * count) / (performance.now() - startMs) }
 }
+
+/** Repeats a measurement of a fixed size until its timed parts add up to `seconds`, and returns their joint rate. */
+export async function repeatFor(seconds: number, measure: () => Promise<Run>): Promise<Run> {
+  let [count, spentSeconds] = [0, 0]
+  do {
+    const run = await measure()
+    count += run.count
+    spentSeconds += run.count / run.perSecond
+  } while (spentSeconds < seconds)
+  return { count, perSecond: count / spentSeconds }
+}

@@ -9,10 +9,12 @@ import { each } from '../../process/processes.ts'
 import { keyCountOf, VALUE_BYTES } from '../../support/requests.ts'
 import { quantile } from '../../support/statistics.ts'
 import type { System } from '../../support/system.ts'
-import type { Load } from '../runner.ts'
-import { range, timeOperations } from './common.ts'
+import type { Load, Run } from '../runner.ts'
+import { range, repeatFor, timeOperations } from './common.ts'
 import { keyPairOf } from './transactions.ts'
 
+/** The jobs of one queue. The number is fixed, so that the backlog does not depend on the rate of an earlier run. */
+const QUEUE_JOB_COUNT = 1000
 const BULK_JOB_COUNT = 500
 const WORKER_CONCURRENCY = 50
 
@@ -109,57 +111,52 @@ export async function libraryLoad(
   }
 }
 
-/**
- * Creates the job queue benchmark. Each measurement adds jobs in bulk to a new BullMQ queue, and then completes them.
- */
+/** Creates the job queue benchmark. It adds jobs in bulk to a new BullMQ queue, completes them, and begins again. */
 export async function jobsLoad(port: number, database: number): Promise<Load> {
   const { Queue, Worker } = await loadBullMq()
   const connection = { host: '127.0.0.1', port, db: database }
   const jobs = range(BULK_JOB_COUNT).map((index) => ({ name: 'job', data: { index }, opts: {} }))
-  return {
-    async run(length) {
-      const count = Math.ceil(length.count / jobs.length) * jobs.length
-      const name = randomUUID().slice(0, 8)
-      const queue = new Queue(name, { connection })
-      const worker = new Worker(name, async () => {}, { connection, concurrency: WORKER_CONCURRENCY, autorun: false })
-      try {
-        await Promise.all([queue.waitUntilReady(), worker.waitUntilReady()])
-        return await timeOperations(count, async () => {
-          for (let added = 0; added < count; added += jobs.length) await queue.addBulk(jobs)
-          await new Promise<void>((resolve, reject) => {
-            let completed = 0
-            worker.on('error', reject).on('completed', () => {
-              if (++completed === count) resolve()
-            })
-            worker.run().catch(reject)
-          })
-        })
-      } finally {
-        await Promise.all([worker.close(), queue.close()])
-      }
-    }
-  }
-}
-
-/** Like `jobsLoad`, with `db.queue`. A measurement ends when the last job's completion is committed. */
-export async function queueLoad(main: string, { url, redisDatabase = 0 }: System): Promise<Load> {
-  const db = (await connectBuild(main, url)).database(redisDatabase)
-  const jobs = range(BULK_JOB_COUNT).map((index) => ({ index }))
-  return {
-    run(length) {
-      const count = Math.ceil(length.count / jobs.length) * jobs.length
-      const queue = db.queue(randomUUID().slice(0, 8))
-      return timeOperations(count, async () => {
-        for (let added = 0; added < count; added += jobs.length) await queue.addMany(jobs)
+  const measureQueue = async (): Promise<Run> => {
+    const name = randomUUID().slice(0, 8)
+    const queue = new Queue(name, { connection })
+    const worker = new Worker(name, async () => {}, { connection, concurrency: WORKER_CONCURRENCY, autorun: false })
+    try {
+      await Promise.all([queue.waitUntilReady(), worker.waitUntilReady()])
+      return await timeOperations(QUEUE_JOB_COUNT, async () => {
+        for (let added = 0; added < QUEUE_JOB_COUNT; added += jobs.length) await queue.addBulk(jobs)
         await new Promise<void>((resolve, reject) => {
-          let started = 0
-          const handle = (): void => {
-            if (++started === count) worker.close().then(resolve, reject)
-          }
-          const worker = queue.work(handle, { concurrency: WORKER_CONCURRENCY, onError: reject })
+          let completed = 0
+          worker.on('error', reject).on('completed', () => {
+            if (++completed === QUEUE_JOB_COUNT) resolve()
+          })
+          worker.run().catch(reject)
         })
       })
-    },
-    close: () => db.close()
+    } finally {
+      await Promise.all([worker.close(), queue.close()])
+    }
   }
+  return { run: ({ seconds }) => repeatFor(seconds, measureQueue) }
+}
+
+/** Adds jobs in bulk to a new queue of `db`, and completes them. It ends when the last completion is committed. */
+export async function addAndCompleteJobs(db: Client.Database, count: number): Promise<void> {
+  const queue = db.queue(randomUUID().slice(0, 8))
+  for (let added = 0; added < count; added += BULK_JOB_COUNT)
+    await queue.addMany(range(Math.min(BULK_JOB_COUNT, count - added)).map((index) => ({ index })))
+  await new Promise<void>((resolve, reject) => {
+    let started = 0
+    const handle = (): void => {
+      if (++started === count) worker.close().then(resolve, reject)
+    }
+    const worker = queue.work(handle, { concurrency: WORKER_CONCURRENCY, onError: reject })
+  })
+}
+
+/** Like `jobsLoad`, with `db.queue`. */
+export async function queueLoad(main: string, { url, redisDatabase = 0 }: System): Promise<Load> {
+  const db = (await connectBuild(main, url)).database(redisDatabase)
+  const measureQueue = (): Promise<Run> =>
+    timeOperations(QUEUE_JOB_COUNT, () => addAndCompleteJobs(db, QUEUE_JOB_COUNT))
+  return { run: ({ seconds }) => repeatFor(seconds, measureQueue), close: () => db.close() }
 }
