@@ -35,7 +35,11 @@ export class TerminalReporter implements Reporter {
 
   error(message: string): void {
     this.errors.push(message)
-    this.#terminal.say(message)
+    this.say(message)
+  }
+
+  say(line: string): void {
+    this.#terminal.say(line)
   }
 
   /** Shows that `name` is being prepared, until `work` ends. */

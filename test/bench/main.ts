@@ -25,12 +25,14 @@ const TABLES_HELP = [
   ...Object.entries(SYSTEMS).map(([name, { about }]) => helpLine(name, about)),
   helpLine('COMMIT', 'any commit, which is built first'),
   helpLine('FILE', 'the dist/src/main.js of a built checkout'),
-  '\n`npm run bench -- targets [NAME...]` measures the speed targets under faults and scaling instead.',
+  '\n`npm run bench -- sweep` times every feature through every interface, and lists the worst ratio first.',
+  '`npm run bench -- targets [NAME...]` measures the speed targets under faults and scaling.',
   "`npm run bench -- calibration` compares the simulator's outages with those of real processes."
 ].join('\n')
 
 // These have their own command lines, and exit.
 if (process.argv[2] === 'calibration') await import('./calibration/main.ts')
+if (process.argv[2] === 'sweep') await import('./sweep/main.ts')
 if (process.argv[2] === 'targets') await import('./targets/main.ts')
 
 const command = new Command('npm run bench --')

@@ -4,7 +4,7 @@ import type { Row, Sample } from './runner.ts'
 
 type Metric = keyof Sample
 
-const MISSING = '–'
+export const MISSING = '–'
 
 const formatNumber = (value: number): string => value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
 const valuesOf = (samples: readonly Sample[], metric: Metric): number[] => samples.flatMap((each) => each[metric] ?? [])
@@ -35,7 +35,7 @@ function formatRatio({ samples }: Row, system: number, metric: Metric): string {
 const formatRateRatio = (row: Row, system: number): string =>
   row.workload.isFault ? MISSING : formatRatio(row, system, 'perSecond')
 
-const formatRate = (row: Row, samples: readonly Sample[]): string =>
+export const formatRate = (row: Row, samples: readonly Sample[]): string =>
   row.workload.isFault && samples.length > 0
     ? `${formatNumber(median(samples.map(({ perSecond }) => 1000 / perSecond)))} ms`
     : formatMedian(samples, 'perSecond', '/s')

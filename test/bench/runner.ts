@@ -31,7 +31,7 @@ export interface Workload {
    * Creates the client that runs this workload against `system`.
    * @returns undefined if the system does not support the workload
    */
-  prepare(system: System): Load | undefined | Promise<Load>
+  prepare(system: System): Load | undefined | Promise<Load | undefined>
 }
 
 export interface SystemLauncher {
@@ -78,6 +78,8 @@ export interface Reporter {
   progress(share: number, activity: string): void
   /** A workload has failed, or some of its operations have. The other workloads still run. */
   error(message: string): void
+  /** A row has all its samples of one cluster. */
+  measured?(row: Row): void
 }
 
 /** The rate, in operations per second, that is assumed for a load before its first run. */
@@ -164,6 +166,7 @@ export class BenchmarkRunner {
             const total = (cluster + (index + share) / rows.length) / clusters
             this.#reporter.progress(total, `${row.workload.title}: ${activity}`)
           })
+          this.#reporter.measured?.(row)
         } catch (error) {
           this.#reporter.error(`${row.workload.title}: ${String(error)}`)
           await this.#stopSystems()

@@ -5,15 +5,18 @@ import { MAIN, temporaryDirectory } from '../process/processes.ts'
 import { startGoKeyDb } from '../support/gokeydb-system.ts'
 import type { Layout } from '../support/gokeydb-system.ts'
 import { prepareBuild } from '../support/builds.ts'
-import { startEtcd, startRedis } from '../support/servers.ts'
+import { startEtcd, startKvrocks, startRedis } from '../support/servers.ts'
 import type { System } from '../support/system.ts'
 import { BASELINE_COMMIT } from './ratchet.ts'
 import type { SystemLauncher } from './runner.ts'
 
+/** Starts a build of GoKeyDB. */
+export type StartBuild = (directory: string, layout: Layout & { readonly main: string }) => Promise<System>
+
 interface SystemRow {
   readonly about: string
   /** Returns the system's launchers. A build of GoKeyDB has one for each layout. */
-  prepare(layouts: readonly Layout[]): Promise<SystemLauncher[]>
+  prepare(layouts: readonly Layout[], start: StartBuild): Promise<SystemLauncher[]>
 }
 
 interface Build {
@@ -32,8 +35,12 @@ export const SYSTEMS: Readonly<Record<string, SystemRow>> = {
   })),
   baseline: buildRow(`commit ${BASELINE_COMMIT}`, () => prepareBuild(BASELINE_COMMIT)),
   etcd: programRow('three members of etcd 3.4 or 3.5', { title: 'etcd', program: 'etcd' }, startEtcd),
-  redis: programRow('one Redis that syncs every write', { title: 'one Redis', program: 'redis-server' }, startRedis)
+  redis: programRow('one Redis that syncs every write', { title: 'one Redis', program: 'redis-server' }, startRedis),
+  kvrocks: programRow('one Kvrocks that syncs every write', { title: 'Kvrocks', program: 'kvrocks' }, startKvrocks)
 }
+
+/** Keeps each commit from being built twice. */
+const otherBuilds = new Map<string, SystemRow>()
 
 /**
  * Prepares a system for benchmarking, and returns the launchers that start it.
@@ -41,23 +48,28 @@ export const SYSTEMS: Readonly<Record<string, SystemRow>> = {
  * @throws {UsageError} if it is none of these
  * @throws {NotInstalledError}
  */
-export function prepareSystem(name: string, layouts: readonly Layout[]): Promise<SystemLauncher[]> {
+export function prepareSystem(
+  name: string,
+  layouts: readonly Layout[],
+  start: StartBuild = startGoKeyDb
+): Promise<SystemLauncher[]> {
   const findBuild = (): Promise<Build> => prepareBuild(name, [`a system (${Object.keys(SYSTEMS).join(', ')})`])
-  return (SYSTEMS[name] ?? buildRow(name, findBuild)).prepare(layouts)
+  return (SYSTEMS[name] ?? otherBuilds.getOrInsert(name, buildRow(name, findBuild))).prepare(layouts, start)
 }
 
 function buildRow(about: string, findBuild: () => Promise<Build>): SystemRow {
+  let build: Promise<Build> | undefined
   return {
     about,
-    async prepare(layouts) {
-      const { title, version, main, usesTags = false } = await findBuild()
+    async prepare(layouts, start) {
+      const { title, version, main, usesTags = false } = await (build ??= findBuild())
       return layouts.map((layout) => ({
         title:
           layouts.length === 1
             ? title
             : `${title}, ${layout.partitions === 'auto' ? 'default' : countText(layout.partitions, 'partition')}`,
         version: `GoKeyDB ${version}`,
-        start: async () => ({ ...(await startGoKeyDb(temporaryDirectory(), { ...layout, main })), usesTags })
+        start: async () => ({ ...(await start(temporaryDirectory(), { ...layout, main })), usesTags })
       }))
     }
   }

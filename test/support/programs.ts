@@ -14,6 +14,9 @@ const DEBIAN_PACKAGES: Readonly<Record<string, string>> = {
   tclsh: 'tcl',
   wrk: 'wrk'
 }
+const OTHER_INSTALLATIONS: Readonly<Record<string, string>> = {
+  kvrocks: 'micromamba create -p DIR -c conda-forge kvrocks, and add DIR/bin to PATH'
+}
 const SHOWN_CHARACTERS_MAX = 4000
 
 export interface RunOptions {
@@ -25,15 +28,16 @@ export interface RunOptions {
 /** A required program is missing. The message says what to install. */
 export class NotInstalledError extends Error {}
 
-/** @throws {NotInstalledError} if one of Debian's programs is missing */
+/** @throws {NotInstalledError} if one of the programs above is missing */
 export function requireProgram(name: string): void {
   const debianPackage = DEBIAN_PACKAGES[name]
+  const advice = debianPackage === undefined ? OTHER_INSTALLATIONS[name] : `apt-get install ${debianPackage}`
   if (
-    debianPackage === undefined ||
+    advice === undefined ||
     (process.env['PATH'] ?? '').split(delimiter).some((folder) => existsSync(join(folder, name)))
   )
     return
-  throw new NotInstalledError(`${name} is not installed: apt-get install ${debianPackage}`)
+  throw new NotInstalledError(`${name} is not installed: ${advice}`)
 }
 
 /** A program that runs until it ends, is stopped, or the tests end. */

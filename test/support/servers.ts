@@ -51,11 +51,13 @@ export async function launchRedis(
   mkdirSync(directory, { recursive: true })
   writeFileSync(file, ['bind 127.0.0.1', `port ${port}`, `dir "${directory}"`, ...settings, ''].join('\n'))
   const server = new ExternalProcess(program, [file, ...flags])
-  await waitForServers([server], `${program} replies`, async () => {
-    const client = new RespClient(port)
-    return (await client.call('PING').finally(() => client.socket.destroy())) !== CLOSED
-  })
+  await waitForServers([server], `${program} replies`, () => repliesToPing(port))
   return server
+}
+
+async function repliesToPing(port: number): Promise<boolean> {
+  const client = new RespClient(port)
+  return (await client.call('PING').finally(() => client.socket.destroy())) !== CLOSED
 }
 
 /**
@@ -114,6 +116,22 @@ export async function startEtcd(directory: string): Promise<System> {
 /** One Redis without replicas, which syncs every write. */
 export async function startRedis(directory: string): Promise<System> {
   const port = await freePorts(1)
-  const server = await launchRedis(directory, port, REDIS_FSYNC)
-  return { pids: [server.pid], url: `redis://127.0.0.1:${port}`, redisPorts: [port], stop: () => server.stop() }
+  return redisSystem(await launchRedis(directory, port, REDIS_FSYNC), port)
 }
+
+/** One Kvrocks without replicas, which syncs every write. */
+export async function startKvrocks(directory: string): Promise<System> {
+  const port = await freePorts(1)
+  const settings = { bind: '127.0.0.1', port, dir: directory, 'rocksdb.write_options.sync': 'yes', workers: 2 }
+  const flags = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, String(value)])
+  const server = new ExternalProcess('kvrocks', flags)
+  await waitForServers([server], 'kvrocks replies', () => repliesToPing(port))
+  return redisSystem(server, port)
+}
+
+const redisSystem = (server: ExternalProcess, port: number): System => ({
+  pids: [server.pid],
+  url: `redis://127.0.0.1:${port}`,
+  redisPorts: [port],
+  stop: () => server.stop()
+})

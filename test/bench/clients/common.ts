@@ -1,3 +1,4 @@
+import { runClosedLoop } from '../../support/closed-loop.ts'
 import type { Run } from '../runner.ts'
 
 export interface LoadShape {
@@ -24,4 +25,23 @@ export async function repeatFor(seconds: number, measure: () => Promise<Run>): P
     spentSeconds += run.count / run.perSecond
   } while (spentSeconds < seconds)
   return { count, perSecond: count / spentSeconds }
+}
+
+/**
+ * The rate of clients that each repeat `step` for `seconds`, and at least once.
+ * @param step returns how many operations it has executed
+ */
+export async function runClients(
+  clientCount: number,
+  seconds: number,
+  step: (client: number) => Promise<number>
+): Promise<Run> {
+  const startMs = performance.now()
+  let count = 0
+  const isOver = (): boolean => count > 0 && performance.now() - startMs >= 1000 * seconds
+  await runClosedLoop(clientCount, isOver, async (client) => {
+    const stepCount = await step(client)
+    count += stepCount
+  })
+  return { count, perSecond: (1000 * count) / (performance.now() - startMs) }
 }
