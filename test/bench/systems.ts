@@ -5,6 +5,7 @@ import { MAIN, temporaryDirectory } from '../process/processes.ts'
 import { startGoKeyDb } from '../support/gokeydb-system.ts'
 import type { Layout } from '../support/gokeydb-system.ts'
 import { prepareBuild } from '../support/builds.ts'
+import { openDenoKv, requireBenchPackage } from '../support/deno-kv.ts'
 import { startEtcd, startKvrocks, startRedis } from '../support/servers.ts'
 import type { System } from '../support/system.ts'
 import { BASELINE_COMMIT } from './ratchet.ts'
@@ -36,7 +37,14 @@ export const SYSTEMS: Readonly<Record<string, SystemRow>> = {
   baseline: buildRow(`commit ${BASELINE_COMMIT}`, () => prepareBuild(BASELINE_COMMIT)),
   etcd: programRow('three members of etcd 3.4 or 3.5', { title: 'etcd', program: 'etcd' }, startEtcd),
   redis: programRow('one Redis that syncs every write', { title: 'one Redis', program: 'redis-server' }, startRedis),
-  kvrocks: programRow('one Kvrocks that syncs every write', { title: 'Kvrocks', program: 'kvrocks' }, startKvrocks)
+  kvrocks: programRow('one Kvrocks that syncs every write', { title: 'Kvrocks', program: 'kvrocks' }, startKvrocks),
+  'deno-kv': {
+    about: "Deno KV on a file, for the sweep's library",
+    async prepare() {
+      const { version } = await requireBenchPackage<{ version: string }>('./node_modules/@deno/kv/package.json')
+      return [{ title: 'Deno KV', version: `@deno/kv ${version}`, start: () => startDenoKv(temporaryDirectory()) }]
+    }
+  }
 }
 
 /** Keeps each commit from being built twice. */
@@ -87,6 +95,11 @@ function programRow(
       return [{ title, version: `${program} ${version}`, start: () => start(temporaryDirectory()) }]
     }
   }
+}
+
+async function startDenoKv(directory: string): Promise<System> {
+  const denoKv = await openDenoKv(directory)
+  return { pids: [process.pid], url: directory, denoKv, stop: async () => denoKv.close() }
 }
 
 async function findWorkingTree(): Promise<Build> {

@@ -72,6 +72,10 @@ export const getStatus = (url: string): Promise<Status> => json(url, '/status') 
 export const getPartitions = async (url: string): Promise<Partition[]> =>
   ((await json(url, '/v1/partitions')) as { partitions: Partition[] }).partitions
 
+/** The keys in a node's own replicas. For a partition of which it has none, it reports the master's count. */
+export const countOwnKeys = async (url: string): Promise<number> =>
+  (await getPartitions(url)).reduce((sum, { role, keyCount }) => sum + (role === 'none' ? 0 : (keyCount ?? 0)), 0)
+
 /** For each partition, the members that should hold its replicas, the preferred master first. */
 export const getPlacement = async (url: string): Promise<Array<readonly string[]>> =>
   ((await json(url, '/v1/cluster/map')) as MapReport).partitions.map(({ replicas }) => replicas)

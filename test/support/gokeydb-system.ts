@@ -5,7 +5,7 @@ import { each, eventually, MAIN, setKey } from '../process/processes.ts'
 import type { System } from './system.ts'
 import { Cluster, getPartitions } from './cluster.ts'
 
-export interface GoKeyDb extends Required<System> {
+export interface GoKeyDb extends Required<Omit<System, 'db' | 'denoKv'>> {
   /** The warnings and errors that the nodes have logged. */
   logLines(): string[]
 }

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
  */
 export interface RequestTemplate {
   readonly base: string
-  readonly method: 'GET' | 'POST' | 'PUT'
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
   readonly path: string
   readonly body: string | undefined
 }

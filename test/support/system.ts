@@ -1,6 +1,8 @@
+import type { Database } from '../../src/client.ts'
+import type { DenoKv } from './deno-kv.ts'
 import type { RequestTemplate } from './requests.ts'
 
-/** A running system under test: GoKeyDB, etcd or Redis. Fields for features that it does not support are absent. */
+/** A running system under test: GoKeyDB or a peer. Fields for features that it does not support are absent. */
 export interface System {
   /** All server processes. */
   readonly pids: readonly number[]
@@ -21,5 +23,8 @@ export interface System {
   readonly usesTags?: boolean
   /** The path of the GoKeyDB build's executable. */
   readonly main?: string
+  /** The handle of a system that is measured through a library. */
+  readonly db?: Database
+  readonly denoKv?: DenoKv
   stop(): Promise<void>
 }

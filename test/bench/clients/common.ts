@@ -9,6 +9,10 @@ export interface LoadShape {
 
 export const range = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
 
+/** Splits `items` into lists of `count`, of which the last may be shorter. */
+export const chunks = <Item>(items: readonly Item[], count: number): Item[][] =>
+  range(Math.ceil(items.length / count)).map((chunk) => items.slice(chunk * count, (chunk + 1) * count))
+
 /** The rate of `work`, which executes `count` operations. */
 export async function timeOperations(count: number, work: () => Promise<unknown>): Promise<Run> {
   const startMs = performance.now()

@@ -1,11 +1,10 @@
 /** Benchmark loads that use Node.js client libraries, and so run in the benchmark's own process. */
 import { randomBytes, randomInt, randomUUID } from 'node:crypto'
-import { createRequire } from 'node:module'
 import { pathToFileURL } from 'node:url'
 import type * as Client from '../../../src/client.ts'
-import { installPackages } from '../../acceptance/fetched.ts'
 import { loadBullMq } from '../../acceptance/queues/bullmq.ts'
 import { each } from '../../process/processes.ts'
+import { requireBenchPackage } from '../../support/deno-kv.ts'
 import { keyCountOf, VALUE_BYTES } from '../../support/requests.ts'
 import { quantile } from '../../support/statistics.ts'
 import type { System } from '../../support/system.ts'
@@ -28,19 +27,33 @@ interface KeyValueClient {
   close(): Promise<void>
 }
 
+export interface EtcdRange {
+  readonly kvs: ReadonlyArray<{ readonly key: Buffer; readonly mod_revision: string }>
+}
+
 /** The subset of etcd3's API that the benchmark uses. The package is not installed at compile time. */
-type Etcd3 = new (options: { hosts: string }) => {
+export interface Etcd {
   put(key: string): { value(value: string): PromiseLike<unknown> }
   get(key: string): PromiseLike<unknown>
-  readonly kv: { txn(request: object): PromiseLike<unknown> }
+  delete(): { key(key: string): PromiseLike<unknown> }
+  lock(key: string): { do(work: () => void): Promise<unknown> }
+  readonly kv: {
+    txn(request: object): PromiseLike<{ succeeded: boolean; responses: Array<{ response_range: EtcdRange }> }>
+    range(request: object): Promise<EtcdRange>
+  }
   close(): void
 }
 
-const putRequest = (key: string, value: string): object => ({
+export async function connectEtcd(hosts: string): Promise<Etcd> {
+  const { Etcd3 } = await requireBenchPackage<{ Etcd3: new (options: { hosts: string }) => Etcd }>('etcd3')
+  return new Etcd3({ hosts })
+}
+
+export const putRequest = (key: string, value: string): object => ({
   request_put: { key: Buffer.from(key), value: Buffer.from(value) }
 })
 
-const connectBuild = async (main: string, url: string): Promise<Client.Database> =>
+export const connectBuild = async (main: string, url: string): Promise<Client.Database> =>
   (
     (await import(new URL(main.endsWith('.ts') ? 'client.ts' : 'client.js', pathToFileURL(main)).href)) as typeof Client
   ).connect(url)
@@ -61,10 +74,7 @@ async function connectTo({ main, url }: LibraryTarget): Promise<KeyValueClient> 
       close: () => db.close()
     }
   }
-  const library = createRequire(`${await installPackages('bench', 'test/bench/packages')}/`)('etcd3') as {
-    Etcd3: Etcd3
-  }
-  const etcd = new library.Etcd3({ hosts: url })
+  const etcd = await connectEtcd(url)
   return {
     set: (key, value) => etcd.put(key).value(value),
     get: (key) => etcd.get(key),

@@ -24,7 +24,7 @@ export type Protocol = (onResponse: () => void) => (bytes: Buffer) => void
 
 const [LINE_FEED, MINUS, ZERO, BULK, ARRAY] = Buffer.from('\n-0$*')
 const SHOWN_BYTES_MAX = 200
-const RESPONSE_MS_MAX = 60_000
+const SILENCE_MS_MAX = 60_000
 const input = Buffer.alloc(1024 * 1024)
 
 /**
@@ -122,16 +122,24 @@ export async function socketLoad(
   const close = (error?: Error): void => {
     for (const { socket } of connections) socket.destroy(error)
   }
+  let hasProgressed = false
   const runCycle = async (connection: number): Promise<number> => {
     const steps = nextCycle(connection)
-    for (const step of steps) await connections[connection]!.send(step)
+    for (const step of steps) {
+      await connections[connection]!.send(step)
+      hasProgressed = true
+    }
     return steps.length
+  }
+  const checkProgress = (): void => {
+    if (!hasProgressed) close(new Error(`port ${port} has not responded for ${SILENCE_MS_MAX} ms`))
+    hasProgressed = false
   }
   await Promise.all(connections.map(({ socket }) => once(socket, 'connect')))
   return {
     run({ seconds }) {
-      const timer = setTimeout(() => close(new Error('a response is overdue')), 1000 * seconds + RESPONSE_MS_MAX)
-      return runClients(connectionCount, seconds, runCycle).finally(() => clearTimeout(timer))
+      const timer = setInterval(checkProgress, SILENCE_MS_MAX)
+      return runClients(connectionCount, seconds, runCycle).finally(() => clearInterval(timer))
     },
     close: async () => close()
   }

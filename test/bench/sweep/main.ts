@@ -6,13 +6,22 @@ import { exitAfter, formatCaption, helpLine, integer, list, partitionCount, Term
 import { BenchmarkRunner } from '../runner.ts'
 import type { Row, SystemLauncher } from '../runner.ts'
 import { prepareSystem } from '../systems.ts'
+import { bulkPart } from './bulk.ts'
+import { httpPart } from './http.ts'
 import { Inputs } from './inputs.ts'
+import { connectPart, libraryPart } from './library.ts'
 import type { Part, SweepWorkload } from './part.ts'
 import { redisPart } from './redis.ts'
 import { formatFigures, formatGroup, formatRow } from './report.ts'
 import type { Group } from './report.ts'
 
-const PARTS: Readonly<Record<string, Part>> = { redis: redisPart }
+const PARTS: Readonly<Record<string, Part>> = {
+  redis: redisPart,
+  http: httpPart,
+  library: libraryPart,
+  connect: connectPart,
+  bulk: bulkPart
+}
 
 interface Flags extends Readonly<Record<'rounds' | 'seconds' | 'seed' | 'bulkMb', number>> {
   readonly headline?: true
@@ -56,7 +65,9 @@ const partsHelp = Object.entries(PARTS).map(([name, { about, peers, nodes, clien
 const command = new Command('npm run bench -- sweep')
   .description('Times every feature beside its peers, in alternating rounds, and lists the worst ratio first.')
   .argument('[part...]', 'default: all')
-  .addOption(new Option('--headline', 'only what the summary has targets for').implies({ partitions: ['auto'] }))
+  .addOption(
+    new Option('--headline', 'a selection for about eight minutes').implies({ partitions: ['auto'], seconds: 0.07 })
+  )
   .option('--only <pattern>', 'the rows whose family and title match this regular expression, in any case', pattern)
   .option('--list', 'prints the rows, and times nothing')
   .option('--clients <n,m>', 'connections, or concurrent calls of the library', list(integer(1)))
@@ -78,11 +89,14 @@ function planPart(name: string, flags: Flags): Plan[] {
   const inputs = new Inputs(flags.seed, 1e6 * flags.bulkMb)
   const isSelected = ({ family, title, figure }: SweepWorkload): boolean =>
     (flags.only?.test(`${family} ${title}`) ?? true) && (headline?.rows !== 'figures' || figure !== undefined)
+  const chosenCounts = part === bulkPart ? undefined : flags.clients
+  const clientCounts = chosenCounts ?? (headline ? [headline.clients] : part.clients)
   return flags.partitions.flatMap((partitions) => {
-    const layout: Layout = { nodes: flags.nodes ?? part.nodes, partitions, placement: 'automatic', via: 'other' }
+    const nodes = part.hasFixedNodes ? part.nodes : (flags.nodes ?? part.nodes)
+    const layout: Layout = { nodes, partitions, placement: 'automatic', via: 'other' }
     const cluster =
       countText(layout.nodes, 'node') + (partitions === 'auto' ? '' : `, ${countText(partitions, 'partition')}`)
-    const groups = (flags.clients ?? (headline ? [headline.clients] : part.clients))
+    const groups = clientCounts
       .map((count) => ({
         title: `${name}: ${countText(count, 'client')}, ${cluster}`,
         workloads: part.workloads(inputs, count, layout).filter(isSelected)
@@ -97,7 +111,7 @@ async function prepareLaunchers(
   flags: Flags,
   reporter: TerminalReporter
 ): Promise<SystemLauncher[]> {
-  const peers = part === PARTS['bulk'] && flags.commit !== undefined ? [flags.commit] : (flags.peers ?? part.peers)
+  const peers = part === bulkPart && flags.commit !== undefined ? [flags.commit] : (flags.peers ?? part.peers)
   const launchers: SystemLauncher[] = []
   for (const name of ['gokeydb', ...peers.filter((peer) => peer !== '')])
     launchers.push(...(await reporter.preparing(name, prepareSystem(name, [layout], part.start))))
@@ -136,6 +150,7 @@ async function runSweep(names: readonly string[], flags: Flags): Promise<string[
       reporter.say(formatRow(row as Group['rows'][number]))
     }
     reporter.say(groups.map(({ title }) => title).join('; then '))
+    // In a log, the rows show the progress.
     const progress = process.stderr.isTTY ? reporter.progress.bind(reporter) : () => {}
     const runner = new BenchmarkRunner(systems, schedule, { progress, error: (text) => reporter.error(text), measured })
     await runner.run(groups.flatMap(({ workloads }) => workloads))

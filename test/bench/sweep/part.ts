@@ -16,6 +16,8 @@ export interface Part {
   /** The names of the systems that stand beside GoKeyDB. */
   readonly peers: readonly string[]
   readonly nodes: number
+  /** Set if `--nodes` does not apply. */
+  readonly hasFixedNodes?: true
   /** The numbers of concurrent clients. */
   readonly clients: readonly number[]
   /** What `--headline` runs of this part: one number of clients, and all rows or only those with a `figure`. */

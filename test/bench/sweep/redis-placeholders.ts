@@ -1,7 +1,7 @@
 /** The lower-case words in the rows of `redis.ts`: what each stands for, and the data that it needs. */
 import { hash } from 'node:crypto'
 import { VALUE_BYTES } from '../../support/requests.ts'
-import { range } from '../clients/common.ts'
+import { chunks, range } from '../clients/common.ts'
 import { padded, randomBelow, randomText } from './inputs.ts'
 import type { Inputs } from './inputs.ts'
 
@@ -47,10 +47,11 @@ const several = (count: number, draw: () => Word | Command): Placeholder => ({
 
 /** Commands that begin with `head`, and together have the words of `count` elements. */
 const batches = (head: Command, count: number, wordsAt: (index: number) => Word | Command): Command[] =>
-  range(Math.ceil(count / BATCH_COUNT)).map((batch) => [
-    ...head,
-    ...range(Math.min(BATCH_COUNT, count - batch * BATCH_COUNT)).flatMap((at) => wordsAt(batch * BATCH_COUNT + at))
-  ])
+  chunks(range(count), BATCH_COUNT).map((indexes) => [...head, ...indexes.flatMap(wordsAt)])
+
+/** Kvrocks would sync each of a pipeline's commands separately. */
+const inTransactions = (commands: readonly Command[]): Command[] =>
+  chunks(commands, BATCH_COUNT).flatMap((some) => [['MULTI'], ...some, ['EXEC']])
 
 /** @param size the elements of a collection, or the bytes of a string */
 export function createPlaceholders(inputs: Inputs, size: number, connectionCount: number): Record<string, Placeholder> {
@@ -78,7 +79,7 @@ export function createPlaceholders(inputs: Inputs, size: number, connectionCount
     return commands ? { draw, data: { id: names.at(-1)!, commands: () => names.flatMap(commands) } } : { draw }
   }
   const entries = (id: string, count: number): Command[] =>
-    range(count).map((index) => ['XADD', id, `${index + 1}-1`, 'field', value()])
+    inTransactions(range(count).map((index) => ['XADD', id, `${index + 1}-1`, 'field', value()]))
   const bitmap = (name: string): Placeholder =>
     // Kvrocks has a type for bitmaps, which `SET` would not create. It stores only the fragments of 1 KiB with bits.
     shared(name, (id) =>

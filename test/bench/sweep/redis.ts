@@ -1,7 +1,7 @@
 /** The sweep's rows of Redis commands. */
 import { encodeCommands } from '../../server/redis/resp-client.ts'
 import type { System } from '../../support/system.ts'
-import { range } from '../clients/common.ts'
+import { chunks, range } from '../clients/common.ts'
 import { pubSubLoad } from '../clients/pubsub.ts'
 import { resp, socketLoad } from '../clients/sockets.ts'
 import type { Step } from '../clients/sockets.ts'
@@ -209,7 +209,7 @@ const TABLE: ReadonlyArray<readonly [family: string, sizes: Sizes, rows: string]
   [
     'geo',
     ['elements', 10_000],
-    `GEOADD places place member
+    `GEOADD places place new; ZREM places new
     GEOPOS places any-member; GEOHASH places any-member; GEODIST places member any-member
     GEOSEARCH places FROMLONLAT place BYRADIUS radius ASC
     GEORADIUS_RO places place radius; GEORADIUSBYMEMBER_RO places member radius
@@ -263,7 +263,7 @@ export const TIMED_COMMANDS = ROWS.flatMap(({ text }) => parse(text).flat()).map
 
 /** How Redis and Kvrocks reject what they lack. */
 const UNSUPPORTED = /unknown (?:sub)?command|subcommand must be|not supported/i
-const LOAD_PIPELINE_COUNT = 100
+const LOAD_PIPELINE_COUNT = 10
 const loadOnce = memoized<void>()
 /** Above every score in the data, so that a row can remove by score what it has added. */
 let serial = 1_000_000
@@ -284,10 +284,10 @@ function encode(words: ReadonlyArray<string | Placeholder>, cycle: Cycle): strin
 }
 
 async function execute(port: number, commands: readonly Command[]): Promise<void> {
-  const steps = range(Math.ceil(commands.length / LOAD_PIPELINE_COUNT)).map((step): Step => {
-    const some = commands.slice(step * LOAD_PIPELINE_COUNT, (step + 1) * LOAD_PIPELINE_COUNT)
-    return { text: encodeCommands(...some).toString('latin1'), responseCount: some.length }
-  })
+  const steps = chunks(commands, LOAD_PIPELINE_COUNT).map((some): Step => ({
+    text: encodeCommands(...some).toString('latin1'),
+    responseCount: some.length
+  }))
   const load = await socketLoad(port, resp({ allowsNothing: true }), 1, () => steps)
   await load.run({ seconds: 0, count: 1 }).finally(load.close)
 }
@@ -338,7 +338,7 @@ function workloads(inputs: Inputs, clientCount: number): SweepWorkload[] {
           system.redisPorts &&
           prepareRow(system, text, inputs, size, clientCount).catch((error: unknown) => {
             if (system.main === undefined && UNSUPPORTED.test(String(error))) return undefined
-            throw new Error(`${String(error)} (at ${system.url})`, { cause: error })
+            throw new Error(`${(error as Error).message} (at ${system.url})`, { cause: error })
           })
       }
     })

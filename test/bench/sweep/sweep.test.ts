@@ -1,7 +1,13 @@
+import { COMMAND_NAMES } from '../../../src/cli/commands/index.ts'
+import { Database } from '../../../src/client.ts'
+import { routes } from '../../../src/server/http/routes/index.ts'
 import { COMMANDS_OF_CLUSTER_PORT } from '../../../src/server/redis/commands/table.ts'
 import { expect, suite } from '../../harness.ts'
 import { resp } from '../clients/sockets.ts'
+import { TIMED_CLI_COMMANDS, UNTIMED_CLI_COMMANDS } from './bulk.ts'
+import { TIMED_ROUTES, UNTIMED_ROUTES } from './http.ts'
 import { Inputs } from './inputs.ts'
+import { TIMED_METHODS, UNTIMED_METHODS } from './library.ts'
 import type { Untimed } from './part.ts'
 import { TIMED_COMMANDS, UNTIMED_COMMANDS } from './redis.ts'
 import { formatFigures, formatGroup } from './report.ts'
@@ -23,6 +29,17 @@ function expectCovered(names: Iterable<string>, timed: readonly string[], reason
 
 suite('the sweep has a row, or a reason why not,', ({ test }) => {
   test('for each Redis command', () => expectCovered(COMMANDS_OF_CLUSTER_PORT.keys(), TIMED_COMMANDS, UNTIMED_COMMANDS))
+
+  test('for each HTTP route', () => {
+    const endpoints = routes.map(({ endpoint }) => endpoint)
+    expectCovered(endpoints, TIMED_ROUTES, UNTIMED_ROUTES)
+  })
+
+  test('for each method of the library', () =>
+    expectCovered(Object.getOwnPropertyNames(Database.prototype), TIMED_METHODS, UNTIMED_METHODS))
+
+  test('for each command of the command line', () =>
+    expectCovered(COMMAND_NAMES, TIMED_CLI_COMMANDS, UNTIMED_CLI_COMMANDS))
 })
 
 suite("the sweep's reader of RESP", ({ test }) => {

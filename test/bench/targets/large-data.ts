@@ -9,7 +9,7 @@ import { formatTable } from '../../../src/cli/output/text.ts'
 import type { RunOptions } from '../../acceptance/matrix/options.ts'
 import { anonymousMib } from '../../process/memory-groups.ts'
 import { eventually, json, NodeProcess, standaloneFlags, temporaryDirectory } from '../../process/processes.ts'
-import { getPartitions } from '../../support/cluster.ts'
+import { countOwnKeys } from '../../support/cluster.ts'
 import { requireProgram } from '../../support/programs.ts'
 import { median } from '../../support/statistics.ts'
 import { prepareWrkRequests } from '../../support/wrk.ts'
@@ -76,12 +76,7 @@ export async function measureLargeData({ keys: keyCount = 4e6 }: RunOptions): Pr
   ])
   const fillSeconds = await secondsOf(async () => {
     const url = (await other.listening()).http
-    await eventually(
-      'the new node has a replica',
-      async () => (await getPartitions(url))[0]?.keyCount === keyCount,
-      HOUR_MS,
-      500
-    )
+    await eventually('the new node has a replica', async () => (await countOwnKeys(url)) === keyCount, HOUR_MS, 500)
   })
   await Promise.all([node.kill(), other.kill()])
 
