@@ -38,6 +38,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'test/run.ts': ['signals'],
   // The cases that call these helpers are skipped.
   'test/bench/runner.ts': ['/proc'],
+  'test/bench/sweep/bulk.ts': ['signals'],
   'test/permissions.ts': ['file modes', 'forward slashes'],
   'test/process/documentation-page.ts': ['a POSIX shell'],
   'test/support/cluster.ts': ['signals'],
