@@ -2,8 +2,10 @@ import { textHash, viewOf, type Revision } from '../../base/index.ts'
 import { storedValue, STRING_TAG } from '../../../protocols/kv/index.ts'
 import type { StoredValue } from './types.ts'
 
-/** Longer values are not cached: copying them costs more time than reading them from the database. */
-const CACHED_VALUE_BYTES_MAX = 4096
+/** Longer values are large, and cached by reference: copying them costs more time than reading them from the disk. */
+const COPIED_VALUE_BYTES_MAX = 4096
+/** Large values take at most this fraction of the cache's memory. By default, that fits the largest one. */
+const LARGE_SHARE = 1 / 2
 /** Values of up to this size are copied in a loop, which is quicker than a call into C++. */
 const LOOPED_BYTES_MAX = 32
 /**
@@ -100,6 +102,9 @@ export class ValueCache {
    * replaced them.
    */
   #replacedBytes = 0
+  /** The large values, least recently used first. None of their keys is in the index. */
+  readonly #large = new Map<string, { readonly value: StoredValue }>()
+  #largeBytes = 0
 
   /** @param sizeBytesMax the memory limit; 0 disables the cache */
   constructor(sizeBytesMax: number) {
@@ -113,18 +118,18 @@ export class ValueCache {
   }
 
   get sizeBytes(): number {
-    return this.#slabs.length * this.#slabBytes + this.#index.byteLength
+    return this.#slabs.length * this.#slabBytes + this.#index.byteLength + this.#largeBytes
   }
 
   /** Returns undefined if nothing is cached for the key. @param text the key, with one character for each byte */
   get(text: string): CachedValue | undefined {
     const slot = this.#slotOf(textHash(text))
-    if (slot < 0) return undefined
+    if (slot < 0) return this.#getLarge(text)
     const offset = this.#index[slot + 1]! - this.#start
     const number = Math.floor(offset / this.#slabBytes)
     const slab = this.#slabs[number]!
     const start = offset - number * this.#slabBytes
-    if (!hasKey(slab, start, text)) return undefined
+    if (!hasKey(slab, start, text)) return this.#getLarge(text)
     const value = decode(slab, start)
     if (4 * number < this.#slabs.length && this.#renewalCount > 0) {
       this.#renewalCount--
@@ -136,14 +141,18 @@ export class ValueCache {
   /**
    * Caches a key's current value. `text` is the key as a string. An undefined `value` records that there is no such
    * key.
+   * @param admitsLarge without it, a large value is cached only in place of another one of its key, so that a stream of
+   * large sets or gets evicts nothing
    */
-  put(text: string, value: StoredValue | undefined): void {
+  put(text: string, value: StoredValue | undefined, admitsLarge = false): void {
+    const wasLarge = this.#dropLarge(text)
     const hash = textHash(text)
     const known = this.#slotOf(hash)
     if (known >= 0) this.#markReplaced(this.#index[known + 1]!)
     const valueBytes = value?.value.length ?? 0
-    if (valueBytes > CACHED_VALUE_BYTES_MAX || KEY + text.length + valueBytes > this.#slabBytes) {
+    if (valueBytes > COPIED_VALUE_BYTES_MAX || KEY + text.length + valueBytes > this.#slabBytes) {
       if (known >= 0) this.#index[known + 1] = 0
+      if (valueBytes > COPIED_VALUE_BYTES_MAX && (admitsLarge || wasLarge)) this.#putLarge(text, value!)
       return
     }
     const slot = known >= 0 ? known : this.#newSlot(hash)
@@ -156,6 +165,7 @@ export class ValueCache {
   }
 
   drop(text: string): void {
+    this.#dropLarge(text)
     const slot = this.#slotOf(textHash(text))
     if (slot < 0) return
     this.#markReplaced(this.#index[slot + 1]!)
@@ -167,7 +177,29 @@ export class ValueCache {
     this.#start = this.#end = this.#slabBytes
     this.#index = new Float64Array(SET_LENGTH)
     this.#addedCount = 0
-    this.#replacedBytes = 0
+    this.#replacedBytes = this.#largeBytes = 0
+    this.#large.clear()
+  }
+
+  #getLarge(text: string): CachedValue | undefined {
+    const cached = this.#large.get(text)
+    if (cached !== undefined && this.#large.delete(text)) this.#large.set(text, cached)
+    return cached
+  }
+
+  #putLarge(text: string, value: StoredValue): void {
+    const bytesLeft = LARGE_SHARE * this.#bytesMax - largeBytesOf(text, value)
+    if (bytesLeft < 0) return
+    while (this.#largeBytes > bytesLeft) this.#dropLarge(this.#large.keys().next().value!)
+    this.#large.set(text, { value })
+    this.#largeBytes += largeBytesOf(text, value)
+    this.#trim()
+  }
+
+  #dropLarge(text: string): boolean {
+    const cached = this.#large.get(text)
+    if (cached !== undefined) this.#largeBytes -= largeBytesOf(text, cached.value)
+    return cached !== undefined && this.#large.delete(text)
   }
 
   #markReplaced(address: number): void {
@@ -267,6 +299,9 @@ export class ValueCache {
     while (this.sizeBytes > this.#bytesMax && this.#slabs.length > 1) this.#dropOldest()
   }
 }
+
+/** A large value may be a view of a log entry, all of which it then keeps in memory. */
+const largeBytesOf = (text: string, { value }: StoredValue): number => text.length + value.buffer.byteLength
 
 function entryBytesAt({ view }: Slab, start: number): number {
   const valueBytes = view.getUint16(start + VALUE_LENGTH, true)

@@ -307,9 +307,10 @@ export class WriteBuffer {
   /**
    * Caches a value that was read from the database, or undefined for a missing key. The key must not have a newer
    * write.
+   * @param admitsLarge see `ValueCache.put`
    */
-  cacheRead(key: Uint8Array, value: StoredValue | undefined, text = keyText(key)): void {
-    this.#cache.put(text, value)
+  cacheRead(key: Uint8Array, value: StoredValue | undefined, text = keyText(key), admitsLarge = false): void {
+    this.#cache.put(text, value, admitsLarge)
   }
 
   /**

@@ -27,6 +27,27 @@ suite('cache of values', ({ test }) => {
     expect.is(cache.get('a')?.value?.value.toString(), 'before')
   })
 
+  test('keeps large values on request, within half of its memory, and never an outdated one', () => {
+    const cache = new ValueCache(100_000)
+    const large = (revision: number): StoredValue => ({ value: new Uint8Array(20_000), revision: toRevision(revision) })
+    const revisions = (): unknown[] => ['a', 'b', 'c'].map((text) => cache.get(text)?.value?.revision)
+    cache.put('c', large(1))
+    cache.put('a', large(2), true)
+    cache.put('b', large(3), true)
+    expect.equal(revisions(), [2, 3, undefined])
+    cache.put('a', large(4))
+    cache.put('c', large(5), true)
+    expect.equal(revisions(), [4, undefined, 5])
+    for (let i = 0; i < 1000; i++) cache.put(`key ${i}`, value('x'.repeat(100)))
+    expect.ok(cache.sizeBytes <= 100_000)
+    cache.put('a', { value: new Uint8Array(60_000), revision: toRevision(6) })
+    cache.drop('c')
+    cache.put('b', large(7), true)
+    expect.equal(revisions(), [undefined, 7, undefined])
+    cache.clear()
+    expect.is(cache.get('b'), undefined)
+  })
+
   test('stays within its size limit, and keeps values that are used', () => {
     const cache = new ValueCache(50_000)
     cache.put('used', value('here'))

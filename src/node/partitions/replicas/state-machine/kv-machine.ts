@@ -275,7 +275,8 @@ export class KvMachine implements KvMachineCore {
   }
 
   /**
-   * Reads a record, and caches the result for later reads, even if the record does not exist.
+   * Reads a record, and caches the result for later reads, even if the record does not exist. A large value is cached
+   * once its bytes are read.
    * @throws {DiskError | DecodeError}
    */
   readonly #readRecord = (
@@ -288,7 +289,9 @@ export class KvMachine implements KvMachineCore {
     if (known !== undefined) return known.value
     if (this.#parts.filters.lacks(bucket, text)) return undefined
     const stored = this.#load(bucket, record, text, read)
-    if (!(stored instanceof UnloadedValue)) this.#parts.writeBuffer.cacheRead(record, stored, text)
+    if (stored instanceof UnloadedValue)
+      return new UnloadedValue(stored, stored.sizeBytes, () => this.#readRecord(bucket, record, text, readStored))
+    this.#parts.writeBuffer.cacheRead(record, stored, text, true)
     return stored
   }
 
