@@ -28,6 +28,8 @@ const DENSE_BYTES = HEADER.bytes + (6 * REGISTER_COUNT) / 8
 const SPARSE = { bytesMax: 3000, valueMax: 32, runMax: 4, mergeCount: 5 } as const
 const EMPTY = `${'HYLL\x01'.padEnd(HEADER.bytes, '\0')}\x7f\xff`
 
+const fourRegistersAt = (bytes: Buffer, at: number): number =>
+  bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16)
 const runBytes = (first: number): number => (first >> 6 === 1 ? 2 : 1)
 const runValue = (first: number): number => (first < 0x80 ? 0 : ((first >> 2) & 31) + 1)
 
@@ -81,8 +83,11 @@ class Sketch {
     const bytes = this.#bytes
     this.#work.spend(COST.byte * REGISTER_COUNT)
     if (this.isDense)
-      for (let index = 0; index < REGISTER_COUNT; index++)
-        registers[index] = Math.max(registers[index]!, this.#readDense(index))
+      for (let at = HEADER.bytes, index = 0; at < DENSE_BYTES; at += 3) {
+        let four = fourRegistersAt(bytes, at)
+        for (const end = index + 4; index < end; index++, four >>= 6)
+          registers[index] = Math.max(registers[index]!, four & 63)
+      }
     else
       for (let at = HEADER.bytes, index = 0; at < bytes.length; at += runBytes(bytes[at]!)) {
         const value = runValue(bytes[at]!)
@@ -90,6 +95,24 @@ class Sketch {
           if (value > registers[index]!) registers[index] = value
       }
     return registers
+  }
+
+  /** The number of registers that have each value. */
+  histogram(): Uint32Array {
+    const [bytes, counts] = [this.#bytes, new Uint32Array(64)]
+    this.#work.spend(COST.byte * bytes.length)
+    if (this.isDense)
+      for (let at = HEADER.bytes; at < DENSE_BYTES; at += 3) {
+        const four = fourRegistersAt(bytes, at)
+        counts[four & 63]!++
+        counts[(four >> 6) & 63]!++
+        counts[(four >> 12) & 63]!++
+        counts[four >> 18]!++
+      }
+    else
+      for (let at = HEADER.bytes; at < bytes.length; at += runBytes(bytes[at]!))
+        counts[runValue(bytes[at]!)]! += runLength(bytes, at)
+    return counts
   }
 
   makeDense(): void {
@@ -169,9 +192,7 @@ function hashElement(element: ByteString): bigint {
 }
 
 /** Ertl, "New cardinality estimation algorithms for HyperLogLog sketches" (arXiv:1702.01284), algorithm 6. */
-function estimateCount(registers: Uint8Array): bigint {
-  const histogram = new Uint32Array(64)
-  for (let index = 0; index < REGISTER_COUNT; index++) histogram[registers[index]!]!++
+function estimateCount(histogram: Uint32Array): bigint {
   let sum = REGISTER_COUNT * tau(1 - histogram[VALUE_MAX]! / REGISTER_COUNT)
   for (let value = VALUE_MAX - 1; value >= 1; value--) sum = (sum + histogram[value]!) / 2
   sum += REGISTER_COUNT * sigma(histogram[0]! / REGISTER_COUNT)
@@ -230,8 +251,15 @@ function unite(keys: Args, context: Context): { registers: Uint8Array; isDense: 
 }
 
 /** Runs `PFCOUNT`. Unlike Redis it stores no cached count, so it is a read that any replica can serve. */
-const countElements = (key: ByteString, args: Args, context: Context): Reply =>
-  (args.length === 1 ? sketchAt(key, context).cachedCount : undefined) ?? estimateCount(unite(args, context).registers)
+function countElements(key: ByteString, args: Args, context: Context): Reply {
+  if (args.length === 1) {
+    const sketch = sketchAt(key, context)
+    return sketch.cachedCount ?? estimateCount(sketch.histogram())
+  }
+  const [{ registers }, histogram] = [unite(args, context), new Uint32Array(64)]
+  for (let index = 0; index < REGISTER_COUNT; index++) histogram[registers[index]!]!++
+  return estimateCount(histogram)
+}
 
 function mergeSketches(key: ByteString, args: Args, context: Context): Reply {
   const target = sketchAt(key, context)
