@@ -94,7 +94,8 @@ export class AppliedBlock {
       const record = valueRecordKey(at.database, this.#generations.get(at.database)!, at.key)
       const value = this.valueOf(at)
       visit(record, value, this.#isOverwrite[index])
-      if (value?.expiresAtMs !== undefined) visit(expiryRecordKey(value.expiresAtMs, record), expiryIndexValue(value))
+      if (value?.expiresAtMs !== undefined)
+        visit(expiryRecordKey(value.expiresAtMs, record), expiryIndexValue(value.value.length))
     }
   }
 

@@ -1,7 +1,7 @@
 /** Tracks which records have changed since a backup (`src/tools/backup/DESIGN.md`, "Tracked changes"). */
 import { keyText, toRevision, type Bucket, type BucketLock } from '../../base/index.ts'
 import { MARK_COUNT_MAX, storedValue, STRING_TAG, type ByteString } from '../../../protocols/kv/index.ts'
-import { UnloadedValue } from './entry-write-set.ts'
+import { UnloadedValue, valueBytesOf } from './entry-write-set.ts'
 import { isTreeRecord, isValueRecord } from './record-keys.ts'
 import type { AppliedCommands } from './state.ts'
 import type { StoredValue, ValueReader } from './types.ts'
@@ -141,7 +141,7 @@ export class ChangeTracker {
 }
 
 const isSmall = (stored: StoredValue | undefined, bytesMax: number): stored is StoredValue =>
-  stored !== undefined && !(stored instanceof UnloadedValue) && stored.value.length <= bytesMax
+  stored !== undefined && !(stored instanceof UnloadedValue) && valueBytesOf(stored) <= bytesMax
 
 function imageOf(stored: StoredValue | undefined): BeforeImage | undefined {
   if (!isSmall(stored, IMAGE_BYTES_MAX)) return undefined

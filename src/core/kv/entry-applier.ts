@@ -4,7 +4,6 @@ import {
   countRevisions,
   mayRestoreExpiry,
   SavedKeyCursor,
-  storedValue,
   STRING_TAG,
   toClusterExpiry,
   withExpiry
@@ -33,9 +32,8 @@ import {
   recordKeyOf,
   resultForRetry
 } from './idempotency.ts'
-import { applyPatch } from './patches.ts'
 import { idempotencyRecordKey, isExpiryRecord, parseRecordKey, recordText } from './record-keys.ts'
-import { hasExpired, locateKey, EntryWriteSet, valueBytesOf } from './entry-write-set.ts'
+import { hasExpired, locateKey, EntryWriteSet, patchValue, valueBytesOf } from './entry-write-set.ts'
 import type { KeyLocation } from './entry-write-set.ts'
 import type { Tombstones } from './tombstones.ts'
 import type { KvPatch, KvWrite, SizeReader, StoredValue, ValueReader } from './types.ts'
@@ -228,7 +226,7 @@ export class EntryApplier {
       // No new entry of the expiry index may lie before the logged time, because its readers have passed that point.
       const isNewExpiry = expiresAtMs !== undefined && expiresAtMs !== stored?.expiresAtMs
       const raisedMs = isNewExpiry ? Math.max(expiresAtMs, this.#counts.timeMs) : expiresAtMs
-      const after = patch && storedValue(applyPatch(stored, patch), kept ?? keyRevision, raisedMs, typeTag)
+      const after = patch && patchValue(stored, patch, kept ?? keyRevision, raisedMs, typeTag)
       if (after === undefined) deletions.add(database, key, keyRevision)
       else if (keepsRevision && !isSilent && mayRestoreExpiry(stored?.expiresAtMs, expiresAtMs))
         expiries.add(database, key, keyRevision)

@@ -1,10 +1,11 @@
 import { DecodeError } from '../../base/index.ts'
 import type { Bucket, Revision } from '../../base/index.ts'
-import { garbageId, HAS_TREE_RECORDS, treeRecordBytes } from '../../../protocols/kv/index.ts'
+import { garbageId, HAS_TREE_RECORDS, storedValue, STRING_TAG, treeRecordBytes } from '../../../protocols/kv/index.ts'
 import type { Patch, SavedKeyCursor } from '../../../protocols/kv/index.ts'
 import { findInBlocks } from './applied-block.ts'
 import type { AppliedBlock } from './applied-block.ts'
 import type { PartitionCounters } from './partition-counters.ts'
+import { PatchedString } from './patched-string.ts'
 import { applyPatch, patchedSize } from './patches.ts'
 import {
   expiryIndexKeyBytes,
@@ -81,9 +82,22 @@ export class UnloadedValue implements StoredValue {
   }
 }
 
-/** The size of a record's value in bytes, or 0 if there is no record. Does not load the value from the disk. */
+/** The size of a record's value in bytes, or 0 if there is no record. Does not load or copy the value. */
 export const valueBytesOf = (stored: StoredValue | undefined): number =>
-  stored === undefined ? 0 : stored instanceof UnloadedValue ? stored.sizeBytes : stored.value.length
+  stored instanceof UnloadedValue || stored instanceof PatchedString ? stored.sizeBytes : (stored?.value.length ?? 0)
+
+/** A key's record after a patch. @throws {DecodeError} if the patch does not fit, and what reading `before` throws */
+export function patchValue(
+  before: StoredValue | undefined,
+  patch: Patch,
+  revision: Revision,
+  expiresAtMs: number | undefined,
+  typeTag = STRING_TAG
+): StoredValue {
+  const isString = before !== undefined && typeTag === STRING_TAG
+  const patched = isString ? PatchedString.of(before, valueBytesOf(before), patch, revision, expiresAtMs) : undefined
+  return patched ?? storedValue(applyPatch(before, patch), revision, expiresAtMs, typeTag)
+}
 
 /** Whether a key has expired at this time, although its record may still be there. */
 export const hasExpired = ({ expiresAtMs }: Pick<StoredValue, 'expiresAtMs'>, timeMs: number): boolean =>
@@ -267,7 +281,7 @@ export class EntryWriteSet {
     this.writes.push({ bucket, key: record, text, value: after, isOverwrite })
     if (before?.expiresAtMs === undefined && after?.expiresAtMs === undefined) return
     const counts = this.#counts
-    if (after?.expiresAtMs !== undefined) counts.countExpiry(bucket, record, after.expiresAtMs, 1, after.value.length)
+    if (after?.expiresAtMs !== undefined) counts.countExpiry(bucket, record, after.expiresAtMs, 1, valueBytesOf(after))
     if (before?.expiresAtMs !== undefined)
       counts.countExpiry(bucket, record, before.expiresAtMs, -1, valueBytesOf(before))
     // Add the new expiry index entry before removing the old one, so that the bucket's count of expiring keys does not
@@ -276,7 +290,7 @@ export class EntryWriteSet {
       this.#updateExpiryIndex(
         bucket,
         expiryRecordKey(after.expiresAtMs, record),
-        expiryIndexValue(after),
+        expiryIndexValue(valueBytesOf(after)),
         before?.expiresAtMs !== after.expiresAtMs
       )
     }

@@ -21,5 +21,6 @@ export { COORDINATOR_BUCKET, spansBuckets, transactionBucket, writeBucket } from
 export { KeyBloomFilter } from './key-bloom-filter.ts'
 export { isBackupLock, isReadLocked, isRemovalLocked, isWriteLocked, type LockScope } from './locks.ts'
 export { revisionAfterLoss } from './revision-floor.ts'
+export { PatchedString } from './patched-string.ts'
 export { applyPatch } from './patches.ts'
 export { loadCommit, MissingCommitError } from './pending-commits.ts'

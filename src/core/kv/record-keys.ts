@@ -84,9 +84,9 @@ export function expiryRecordKey(expiresAtMs: number, record: Uint8Array = NO_KEY
 export const expiryIndexKeyBytes = (record: Uint8Array): number => EXPIRY_HEAD_BYTES + record.length
 
 /** The value that the expiry index stores for a record: the size of that record's value, as 4 bytes. */
-export function expiryIndexValue({ value }: StoredValue): StoredValue {
+export function expiryIndexValue(valueBytes: number): StoredValue {
   const size = Buffer.allocUnsafe(4)
-  size.writeUInt32BE(value.length)
+  size.writeUInt32BE(valueBytes)
   return { value: size, revision: toRevision(0) }
 }
 /** Decodes the value size, in bytes, from an entry of the expiry index. */

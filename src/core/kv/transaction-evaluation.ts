@@ -19,7 +19,7 @@ import type {
   TransactionResult
 } from '../../../protocols/kv/index.ts'
 import type { PartitionCounters } from './partition-counters.ts'
-import { hasExpired, locateKey, UnloadedValue, valueBytesOf } from './entry-write-set.ts'
+import { hasExpired, locateKey, patchValue, UnloadedValue, valueBytesOf } from './entry-write-set.ts'
 import type { KeyLocation } from './entry-write-set.ts'
 import type { StoredValue, ValueReader } from './types.ts'
 import { spansBuckets } from './write-bucket.ts'
@@ -106,7 +106,10 @@ class TouchedKey implements KeyEditor {
   }
 
   setExpiry(found: StoredValue, expiresAtMs: number | undefined): void {
-    this.now = storedValue(found.value, found.revision, expiresAtMs, found.typeTag)
+    // A patch that keeps nothing does not read the value, so read an empty one here: it may be lost.
+    const keptStart = valueBytesOf(found)
+    const patch = { keptStart, keptEnd: 0, bytes: keptStart > 0 ? NO_BYTES : found.value }
+    this.now = patchValue(found, patch, found.revision, expiresAtMs, found.typeTag)
     this.written ??= 'expiry'
   }
 
@@ -118,6 +121,7 @@ class TouchedKey implements KeyEditor {
   }
 }
 
+const NO_BYTES = new Uint8Array(0)
 const KEYS_APART: TransactionResult = { kind: 'rejected', reason: 'keys_apart' }
 
 const nextRevision = ({ revision }: EvaluationContext): Revision => (revision + 1) as Revision

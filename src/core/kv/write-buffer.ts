@@ -1,6 +1,8 @@
 import { assert, keyText, type BatchNumber, type Bucket, type BucketRange } from '../../base/index.ts'
 import { findInBlocks, type AppliedBlock } from './applied-block.ts'
+import { valueBytesOf } from './entry-write-set.ts'
 import { KeyBloomFilter } from './key-bloom-filter.ts'
+import { PatchedString } from './patched-string.ts'
 import { isExpiryText, isValueRecord, isValueText, recordText } from './record-keys.ts'
 import { SizeCache } from './size-cache.ts'
 import type { KvPatch, KvWrite, SizeReader, StoredValue } from './types.ts'
@@ -103,7 +105,7 @@ export class WriteBuffer {
     return this.#sizeBytes - this.#frozenBytes
   }
 
-  /** Bytes of all values that were ever `put`, including overwritten ones. */
+  /** Bytes of all values that were ever `put`, except for patches that share the memory of a dirty string. */
   get writtenBytes(): number {
     return this.#writtenBytes
   }
@@ -119,10 +121,12 @@ export class WriteBuffer {
    */
   put(given: KvWrite): UnflushedWrite | undefined {
     const { text, value } = given
-    this.#writtenBytes += value?.value.length ?? 0
+    const valueBytes = value && valueBytesOf(value)
+    const isShared = value instanceof PatchedString && !value.isCopied && this.patchableSizeOf(text) !== undefined
+    if (!isShared) this.#writtenBytes += valueBytes ?? 0
     for (const observer of this.#observers) observer.onWrite(given)
     const isPlain = value?.expiresAtMs === undefined && value?.typeTag === undefined
-    if (isValueText(text)) this.#sizes.put(text, isPlain ? value?.value.length : undefined)
+    if (isValueText(text)) this.#sizes.put(text, isPlain ? valueBytes : undefined)
     if (this.#filter !== undefined && ++this.#filterIdleCount > FILTER_IDLE_COUNT) this.#filter = undefined
     this.#filter?.add(given.bucket, text)
     return this.#enter(given)
@@ -277,7 +281,7 @@ export class WriteBuffer {
   }
 
   /** The record's buffered write, if any. A later write of the same record may mutate the returned object. */
-  unflushedWrite(text: string): Pick<UnflushedWrite, 'valueBytes' | 'copyText'> | undefined {
+  unflushedWrite(text: string): Pick<UnflushedWrite, 'valueBytes' | 'copyText' | 'isFrozen'> | undefined {
     return this.#writes.get(text)
   }
 

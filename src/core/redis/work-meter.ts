@@ -8,8 +8,20 @@ export const STEP_WORK_MAX = 300_000
 /** The work units between two calls of a meter's `checkLimits`. They cover the copying of about 256 KiB. */
 const CHECK_INTERVAL_WORK = 2000
 
-/** The estimated CPU cost of each thing that a Redis command does, in work units of about 1 µs. */
-export const COST = { command: 2, error: 8, read: 12, write: 4, byte: 1 / 128, item: 0.06 } as const
+/**
+ * The estimated CPU cost of each thing that a Redis command does, in work units of about 1 µs. A program pays
+ * `changedByte` for the whole of each value that it changes, because a replica may have to copy that value, as it does
+ * for a watch. So a turn's programs change about 30 MiB at most.
+ */
+export const COST = {
+  command: 2,
+  error: 8,
+  read: 12,
+  write: 4,
+  byte: 1 / 128,
+  changedByte: 1 / 1024,
+  item: 0.06
+} as const
 
 /** Counts the estimated CPU work of Redis commands, in the units of `COST`, and enforces the limit for one step. */
 export class WorkMeter {

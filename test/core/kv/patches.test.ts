@@ -2,6 +2,7 @@ import { decodeCommandEntry, encodeCommandEntry } from '../../../protocols/kv/in
 import type { CommandEntry, Patch } from '../../../protocols/kv/index.ts'
 import { keyText, Prng, toBatchNumber, toBucket, toRevision } from '../../../src/base/index.ts'
 import { recordText, treeRecordKey, WriteBuffer } from '../../../src/core/kv/index.ts'
+import { patchValue, UnloadedValue } from '../../../src/core/kv/entry-write-set.ts'
 import type { UnflushedWrite, ValueReader } from '../../../src/core/kv/index.ts'
 import { expect, suite } from '../../harness.ts'
 import { from, key, stateOf } from './harness.ts'
@@ -90,5 +91,27 @@ suite('patches of tree records', ({ test }) => {
     decode(1, 0, 7)
     expect.throws(() => decode(1, 0, 7, 1, 1, 7), /does not keep/)
     expect.throws(() => decode(1, 0, 7, 0), /ends within/)
+  })
+})
+
+suite('patches of large strings', ({ test }) => {
+  const revision = toRevision(1)
+
+  test('leave earlier versions as they are', () => {
+    const first = { value: key('.'.repeat(50_000)), revision }
+    const second = patchValue(first, splice(4095, 'ab', 45_903), revision, undefined)
+    const third = patchValue(second, splice(49_999, 'cd', 0), revision, undefined)
+    const shorter = patchValue(third, splice(4096, '', 45_904), revision, undefined)
+    expect.equal(
+      [shorter, third, second, first].map(({ value }) => `${value.length} ${keyText(value).replaceAll('.', '')}`),
+      ['50000 acd', '50001 abcd', '50000 ab', '50000 ']
+    )
+  })
+
+  test('fail with the error that leads to a repair if the string is lost with its size', () => {
+    const lost = new UnloadedValue({ revision }, 0, () => {
+      throw new Error('no bytes')
+    })
+    expect.throws(() => patchValue(lost, splice(50_000, 'a', 0), revision, undefined), /no bytes/)
   })
 })

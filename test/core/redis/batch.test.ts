@@ -55,6 +55,15 @@ suite('a batch', ({ test }) => {
     )
   })
 
+  test('takes many edits of a large string, but only as many as a replica can copy at once', () => {
+    const records = new MemoryRecordStore()
+    records.runCommand(['set', 'k', 'x'.repeat(2 ** 20)])
+    const calls = Array.from({ length: 100 }, (_, at) => [`setrange k ${10_000 * at} y`])
+    const { keys } = execute(records, calls, 512 * 1024)
+    expect.ok(keys.length >= 16 && keys.length <= 32, `${keys.length} edits`)
+    expect.ok(keys.every(({ patch }) => patch?.bytes.length === 1))
+  })
+
   test('undoes and skips only the call that reads a damaged key', () => {
     const records = new MemoryRecordStore()
     const read = (): never => {
@@ -79,7 +88,7 @@ suite('a batch', ({ test }) => {
   })
 
   test('skips the calls for which its log entry has no room', () => {
-    const calls = [['setrange a 9999 x'], ['append a y'], ['append a z']]
+    const calls = [['setrange a 9999 x'], ['setrange b 9999 x'], ['setrange c 9999 x']]
     expect.equal(execute(new MemoryRecordStore(), calls, 15_000).offsets, [1, 0, SKIPPED_CALL])
   })
 })

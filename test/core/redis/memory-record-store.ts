@@ -2,7 +2,10 @@ import { treeRecordBytes } from '../../../protocols/kv/index.ts'
 import type { KeyEffect, Patch, ProgramOutput, Words } from '../../../protocols/kv/index.ts'
 import { keyText, Prng, toBucket, toRevision } from '../../../src/base/index.ts'
 import type { Bucket } from '../../../src/base/index.ts'
-import { applyPatch } from '../../../src/core/kv/patches.ts'
+import { LARGE_VALUE_BYTES } from '../../../src/core/disk-format/index.ts'
+import { patchValue } from '../../../src/core/kv/entry-write-set.ts'
+import { PatchedString, valueBytesOf } from '../../../src/core/kv/index.ts'
+import type { StoredValue } from '../../../src/core/kv/index.ts'
 import { bytesOf, hasWrites, Keyspace, runProgram, WorkMeter } from '../../../src/core/redis/index.ts'
 import type { Protocol, Source, SourceRecord, TreeSource } from '../../../src/core/redis/index.ts'
 import { expect } from '../../harness.ts'
@@ -15,7 +18,10 @@ export class MemoryRecordStore implements Source {
   garbageCount = 0
   readonly keys = new Map<string, SourceRecord>()
   readonly trees = new Map<string, SourceRecord>()
+  readonly #values = new WeakMap<SourceRecord, StoredValue>()
   #revision = 0
+  /** How many bytes of records all programs have read. */
+  readBytes = 0
   /** How many records the last program has read, and changed. */
   readCount = 0
   changedCount = 0
@@ -79,15 +85,27 @@ export class MemoryRecordStore implements Source {
   #patch(all: Map<string, SourceRecord>, name: string, { patch, typeTag, expiresAtMs }: Partial<KeyEffect>): void {
     if (patch === undefined) return void all.delete(name)
     const [before, revision] = [all.get(name), toRevision(this.#revision)]
-    const value = applyPatch(before?.isLost === false ? { value: bytesOf(before.read()), revision } : undefined, patch)
-    all.set(name, {
+    const old =
+      before?.isLost === false ? (this.#values.get(before) ?? { value: bytesOf(before.read()), revision }) : undefined
+    const stored = patchValue(old, patch, revision, expiresAtMs, typeTag)
+    const sizeBytes = valueBytesOf(stored)
+    const counted = (text: string): string => {
+      this.readBytes += text.length
+      return text
+    }
+    const read = (): string => counted(keyText(stored.value))
+    const slice = (start: number, end: number): string => counted(PatchedString.slicerOf(stored)(start, end))
+    const record = {
       revision,
       typeTag,
       expiresAtMs,
-      sizeBytes: value.length,
+      sizeBytes,
       isLost: false,
-      read: () => keyText(value)
-    })
+      read,
+      slice: sizeBytes < LARGE_VALUE_BYTES ? undefined : slice
+    }
+    this.#values.set(record, stored)
+    all.set(name, record)
   }
 
   expectNoLeak(): void {

@@ -11,8 +11,11 @@ const RENEWAL_COUNT = 96
 const VALUE_BYTES = 512 * 1024
 
 suite('a slave that has missed new expiries of large values', ({ test }) => {
-  for (const keyCount of [RENEWAL_COUNT, 4]) {
-    test(`applies them all, but only about 8 MiB in a turn, if they are for ${keyCount} keys`, async () => {
+  for (const [keyCount, stepMin, stepMax] of [
+    [RENEWAL_COUNT, 12, 24],
+    [4, 48, Infinity]
+  ] as const) {
+    test(`applies them all, but makes only about 8 MiB dirty in a turn, if they are for ${keyCount} keys`, async () => {
       const world = await startGrownCluster('renewals', 'abc', 1)
       const [master, slave] = ['master', 'slave'].map(
         (role) => world.running().find(({ driver }) => driver?.partitions()[0]?.role === role)!.name
@@ -34,7 +37,7 @@ suite('a slave that has missed new expiries of large values', ({ test }) => {
           return applied === appliedAt(master)
         }, 10_000)
       )
-      expect.ok(longestStep >= 12 && longestStep <= 24, `${longestStep} entries at once`)
+      expect.ok(longestStep >= stepMin && longestStep <= stepMax, `${longestStep} entries at once`)
     })
   }
 
@@ -48,17 +51,19 @@ suite('a slave that has missed new expiries of large values', ({ test }) => {
       world.node(name).driver?.partitions()[0]
     const masterNow = (): string | undefined =>
       world.running().find(({ name }) => partitionAt(name)?.role === 'master')?.name
-    const key = Buffer.from('key')
+    const keys = Array.from({ length: 48 }, (_, at) => Buffer.from(`key ${at}`))
     await world.run(5000)
     const preferred = masterNow()!
-    await transact(world, preferred, [{ op: 'set', key, value: Buffer.alloc(VALUE_BYTES) }])
+    for (const key of keys) await transact(world, preferred, [{ op: 'set', key, value: Buffer.alloc(VALUE_BYTES) }])
     await world.run(5000)
     let [applied, longestStep] = [partitionAt(preferred)?.appliedIndex ?? 0, 0]
     world.crash(preferred)
     expect.ok(await world.until(() => masterNow() !== undefined, 10_000))
     const successor = masterNow()!
     for (let at = 0; at < 400; at++)
-      await transact(world, successor, [{ op: 'expire', key, expiry: { kind: 'after', ms: 999_000 + at } }])
+      await transact(world, successor, [
+        { op: 'expire', key: keys[at % keys.length]!, expiry: { kind: 'after', ms: 999_000 + at } }
+      ])
     world.start(preferred)
     expect.ok(
       await world.until(() => {

@@ -12,7 +12,16 @@ import type { Args, Command, Context } from './command.ts'
 const OFFSET_MAX = 2 ** 32 - 1
 const BAD_OFFSET = 'ERR bit offset is not an integer or out of range'
 const BAD_TYPE = 'ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.'
-const ONES_BY_BYTE = Uint8Array.from({ length: 256 }, (_, byte) => byte.toString(2).replaceAll('0', '').length)
+/** `BITCOUNT` and `BITPOS` read a range in parts of this many bytes. */
+const PART_BYTES = 16 * 1024
+/** Scratch memory for one such part. */
+const PART_WORDS = new Int32Array(PART_BYTES / 4)
+const PART = Buffer.from(PART_WORDS.buffer)
+/** For the bits 0 and 1: the pattern of a byte that has it, and a part that lacks it, which is quicker to compare. */
+const SEARCHES = [
+  { hasBit: /[^\xff]/, without: '\xff'.repeat(PART_BYTES) },
+  { hasBit: /[^\0]/, without: '\0'.repeat(PART_BYTES) }
+] as const
 
 /** One `GET`, `SET` or `INCRBY` of `BITFIELD`. `offset` and `width` are in bits. */
 interface FieldOperation {
@@ -34,7 +43,15 @@ function parseOffset(arg: ByteString, width?: number): number {
 
 function getBit(key: ByteString, args: Args, { keys }: Context): number {
   const offset = parseOffset(args[1]!)
-  return ((keys.getString(key, 1) ?? '').charCodeAt(offset >>> 3) >> (7 - (offset & 7))) & 1
+  const at = offset >>> 3
+  return (
+    (keys
+      .contentOf(key)
+      .slice(keys.work, at, at + 1)
+      .charCodeAt(0) >>
+      (7 - (offset & 7))) &
+    1
+  )
 }
 
 function setBit(key: ByteString, args: Args, context: Context): Reply {
@@ -84,33 +101,29 @@ function computeField(old: bigint, operation: FieldOperation): bigint | null {
  * string, even if `OVERFLOW FAIL` rejects it. The key is written only if its value changes.
  */
 function runFieldOperations(key: ByteString, operations: readonly FieldOperation[], { keys }: Context): Reply[] {
-  const text = keys.getString(key, operations.length) ?? ''
+  const before = keys.contentOf(key)
   keys.work.spend(COST.command * operations.length)
-  const changedBytes = new Map<number, number>()
-  let { length } = text
+  let content = before
   const replies = operations.map((operation) => {
     const { verb, offset, width } = operation
     const [start, end] = [offset >>> 3, Math.ceil((offset + width) / 8)]
     const shift = BigInt(8 * end - offset - width)
+    const text = content.slice(keys.work, start, end)
     let bits = 0n
-    for (let at = start; at < end; at++)
-      bits = (bits << 8n) | BigInt(changedBytes.get(at) ?? (text.charCodeAt(at) || 0))
+    for (let at = 0; at < end - start; at++) bits = (bits << 8n) | BigInt(text.charCodeAt(at) || 0)
     const old = wrap(bits >> shift, operation)
     if (verb === 'get') return old
-    length = Math.max(length, end)
     const stored = computeField(old, operation)
-    if (stored === null || stored === old) return stored
-    bits ^= BigInt.asUintN(width, old ^ stored) << shift
-    for (let at = end - 1; at >= start; at--, bits >>= 8n) changedBytes.set(at, Number(bits & 0xffn))
-    return verb === 'set' ? old : stored
+    if ((stored ?? old) !== old || end > content.length) {
+      keys.checkString(key, end)
+      bits ^= BigInt.asUintN(width, old ^ (stored ?? old)) << shift
+      let part = ''
+      for (; part.length < end - start; bits >>= 8n) part = String.fromCharCode(Number(bits & 0xffn)) + part
+      content = content.overwrite(keys.work, start, part)
+    }
+    return verb === 'set' && stored !== null ? old : stored
   })
-  if (changedBytes.size === 0 && length === text.length) return replies
-  keys.checkString(key, length)
-  const padded = text.padEnd(length, '\0')
-  let value = ''
-  for (const [at, byte] of [...changedBytes].sort(([left], [right]) => left - right))
-    value += padded.slice(value.length, at) + String.fromCharCode(byte)
-  keys.editString(key, value + padded.slice(value.length))
+  if (content !== before) keys.changeContent(key, content)
   return replies
 }
 
@@ -125,12 +138,12 @@ function readFields(key: ByteString, args: Args, context: Context): Reply {
  * Resolves `[start [end [BYTE|BIT]]]`. Indexes before the string's start become 0.
  * @returns the offsets of the first and the last bit. The range is empty if the first is greater
  */
-function parseRange([start = '0', end = '-1', unit = 'byte', ...rest]: Args, text: ByteString): [number, number] {
+function parseRange([start = '0', end = '-1', unit = 'byte', ...rest]: Args, length: number): [number, number] {
   if (rest.length > 0) throw new CommandError(SYNTAX)
   const from = integer(start)
   if (word(unit) !== 'byte' && word(unit) !== 'bit') throw new CommandError(SYNTAX)
   const unitBits = word(unit) === 'bit' ? 1 : 8
-  const size = (8 * text.length) / unitBits
+  const size = (8 * length) / unitBits
   const resolve = (index: number): number => Math.max(0, index < 0 ? index + size : index)
   return [unitBits * resolve(from), unitBits * Math.min(size, resolve(integer(end)) + 1) - 1]
 }
@@ -139,36 +152,47 @@ function parseRange([start = '0', end = '-1', unit = 'byte', ...rest]: Args, tex
 const maskAt = (at: number, first: number, last: number): number =>
   (at === first >> 3 ? 0xff >> (first & 7) : 0xff) & (at === last >> 3 ? 0xff80 >> (last & 7) : 0xff)
 
+/** The number of bits that are 1 in a 32-bit integer (Warren, "Hacker's Delight", section 5-1). */
+function countOnes(bits: number): number {
+  const pairs = (bits - ((bits >>> 1) & 0x55555555)) | 0
+  const nibbles = (pairs & 0x33333333) + ((pairs >>> 2) & 0x33333333)
+  return Math.imul((nibbles + (nibbles >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24
+}
+
 /** Runs `BITCOUNT`. As in Redis 7.0, a wrong range is only an error if the key exists. */
 function countBits(key: ByteString, args: Args, { keys }: Context): number {
-  const text = keys.getString(key, 0)
-  if (text === undefined) return 0
+  const content = keys.findAs(key, 'string')?.content
+  if (content === undefined) return 0
   if (args.length === 2 || args.length > 4) throw new CommandError(SYNTAX)
   const [start, end] = [bigint(args[1] ?? '0'), bigint(args[2] ?? '-1')]
   if (end < start && start < 0) return 0
-  const [first, last] = parseRange(args.slice(1), text)
+  const [first, last] = parseRange(args.slice(1), content.length)
   if (first > last) return 0
-  const bytes = bytesOf(text.slice(first >> 3, (last >> 3) + 1))
-  keys.work.spend(COST.byte * bytes.length)
-  bytes[0]! &= maskAt(first >> 3, first, last)
-  bytes[bytes.length - 1]! &= maskAt(last >> 3, first, last)
   let count = 0
-  for (let at = 0; at < bytes.length; at++) count += ONES_BY_BYTE[bytes[at]!]!
+  for (let at = first >> 3; at <= last >> 3; at += PART_BYTES) {
+    const length = PART.write(content.slice(keys.work, at, Math.min(at + PART_BYTES, (last >> 3) + 1)), 'latin1')
+    PART[0]! &= maskAt(at, first, last)
+    PART[length - 1]! &= maskAt(at + length - 1, first, last)
+    for (let index = 0; index < length >> 2; index++) count += countOnes(PART_WORDS[index]!)
+    for (let byte = length & ~3; byte < length; byte++) count += countOnes(PART[byte]!)
+  }
   return count
 }
 
 function findBit(key: ByteString, args: Args, { keys }: Context): number {
   const bit = integer(args[1])
   if (bit !== 0 && bit !== 1) throw new CommandError('ERR The bit argument must be 1 or 0.')
-  const text = keys.getString(key, 0)
-  if (text === undefined) return bit === 0 ? 0 : -1
-  const [first, last] = parseRange(args.slice(2), text)
+  const content = keys.findAs(key, 'string')?.content
+  if (content === undefined) return bit === 0 ? 0 : -1
+  const [first, last] = parseRange(args.slice(2), content.length)
   if (first > last) return -1
-  let [at, matches] = [first >> 3, 0]
-  for (; at <= last >> 3 && matches === 0; at++)
-    matches = (text.charCodeAt(at) ^ (bit === 0 ? 0xff : 0)) & maskAt(at, first, last)
-  keys.work.spend(COST.byte * (at - (first >> 3)))
-  if (matches !== 0) return 8 * (at - 1) + Math.clz32(matches << 24)
+  for (let at = first >> 3; at <= last >> 3;) {
+    const part = content.slice(keys.work, at, Math.min(at + PART_BYTES, (last >> 3) + 1))
+    const index = part === SEARCHES[bit].without ? -1 : part.search(SEARCHES[bit].hasBit)
+    const matches = index < 0 ? 0 : (part.charCodeAt(index) ^ (bit === 0 ? 0xff : 0)) & maskAt(at + index, first, last)
+    if (matches !== 0) return 8 * (at + index) + Math.clz32(matches << 24)
+    at += index < 0 ? part.length : index + 1
+  }
   // Without an explicit end, the string counts as followed by zeros.
   return bit === 0 && args.length < 4 ? last + 1 : -1
 }

@@ -33,17 +33,17 @@ function getAndExpire(key: ByteString, args: Args, { keys }: Context): Reply {
 /** Runs `GETRANGE`. Both positions are included, and negative ones count from the end. */
 function getRange(key: ByteString, args: Args, { keys }: Context): Reply {
   const [from, to] = [integer(args[1]), integer(args[2])]
-  const value = keys.getString(key) ?? ''
-  const within = (at: number): number => Math.max(0, at < 0 ? at + value.length : at)
-  return to < 0 && from < 0 && from > to ? '' : value.slice(within(from), within(to) + 1)
+  const content = keys.contentOf(key)
+  const within = (at: number): number => Math.max(0, at < 0 ? at + content.length : at)
+  return to < 0 && from < 0 && from > to ? '' : content.slice(keys.work, within(from), within(to) + 1)
 }
 
 function overwrite(key: ByteString, offset: number, part: ByteString, { keys }: Context): number {
-  const old = keys.getString(key) ?? ''
+  const old = keys.contentOf(key)
   keys.checkString(key, offset + part.length)
-  const value = old.slice(0, offset).padEnd(offset, '\0') + part + old.slice(offset + part.length)
-  keys.changeString(key, value)
-  return value.length
+  const content = old.overwrite(keys.work, offset, part)
+  keys.changeContent(key, content)
+  return content.length
 }
 
 function setRange(key: ByteString, args: Args, context: Context): Reply {

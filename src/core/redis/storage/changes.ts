@@ -98,7 +98,8 @@ export class ChangeMerger {
 
   addKey(key: ByteString, before: Entry | undefined, after: Entry | undefined, revision: number): void {
     const last = this.#lastByKey.get(key)
-    this.bytes += 1 + (after?.content.length ?? 0)
+    this.bytes +=
+      1 + (after?.type === 'string' ? after.content.patchBytesMax(before?.content) : (after?.content.length ?? 0))
     if (last !== undefined && (hasSameEvent(last, after) || isSilentChange(last.before, after))) {
       this.bytes -= last.after?.content.length ?? 0
       last.after = after

@@ -116,8 +116,8 @@ export class Keyspace {
       work.spend(COST.read)
       const stored = source.key(key)
       if (stored === undefined) return undefined
-      const { typeTag, revision, expiresAtMs, sizeBytes, read, isLost } = stored
-      const content = new RecordContent(sizeBytes, undefined, read)
+      const { typeTag, revision, expiresAtMs, sizeBytes, read, slice, isLost } = stored
+      const content = new RecordContent(sizeBytes, undefined, read, slice)
       if (isLost) this.#lost.add(content)
       return { type: typeOfTag(typeTag), revision, expiresAtMs, content }
     }, true)
@@ -265,13 +265,21 @@ export class Keyspace {
     return Math.min(TIME_MS_MAX, Math.max(atMs(clusterMs, target), target.timeMs() + 1))
   }
 
-  /**
-   * A string's value.
-   * @param usedBytes how many bytes count as work if the value is already loaded. Default: all
-   * @throws {CommandError} for another type
-   */
-  getString(key: ByteString, usedBytes?: number): ByteString | undefined {
-    return this.findAs(key, 'string')?.content.text(this.work, usedBytes)
+  /** A string's value. @throws {CommandError} for another type */
+  getString(key: ByteString): ByteString | undefined {
+    return this.findAs(key, 'string')?.content.text(this.work)
+  }
+
+  /** A string's value, for reading and overwriting parts of it. Empty if the key is absent. @throws as `getString` */
+  contentOf(key: ByteString): RecordContent {
+    return this.findAs(key, 'string')?.content ?? RecordContent.of('')
+  }
+
+  /** `changeString` for a value that was made from `contentOf(key)` by overwrites, each after a `checkString`. */
+  changeContent(key: ByteString, content: RecordContent): void {
+    const expiresAtMs = this.find(key)?.expiresAtMs
+    if (this.#isPast(key, expiresAtMs)) this.delete(key)
+    else this.#replace(key, { type: 'string', revision: this.#revision, expiresAtMs, content }, 0)
   }
 
   /**
@@ -327,7 +335,7 @@ export class Keyspace {
   writeExpiry(key: ByteString, expiresAtMs: number | undefined): void {
     const entry = this.find(key)!
     if (entry.expiresAtMs === expiresAtMs) return
-    entry.content.text(this.work) // replicas write the value again, so it must be readable
+    entry.content.slice(this.work, 0, 0) // replicas write the value again, so it must be readable
     this.#keys.set(key, { type: entry.type, revision: entry.revision, expiresAtMs, content: entry.content })
   }
 
@@ -401,11 +409,11 @@ export class Keyspace {
   }
 
   /** Gives a key another value. If the old value was a collection, even an expired one, its B+trees are removed. */
-  #replace(key: ByteString, after: Entry | undefined): void {
+  #replace(key: ByteString, after: Entry | undefined, newBytes = after?.content.length ?? 0): void {
     this.endCommand()
     this.#open.delete(key)
     this.#dropTrees(key)
-    this.work.spend(COST.write + COST.byte * (after?.content.length ?? 0))
+    this.work.spend(COST.write + COST.byte * newBytes)
     this.#keys.set(key, after)
     this.#hasAdded ||= after !== undefined
   }
@@ -633,6 +641,7 @@ export class Keyspace {
     for (const { trees } of this.#programTrees.values()) isRevised ||= trees.totals.idCount > 0
     for (const [key, before] of this.#keys.beforeProgram) {
       const after = this.#keys.get(key)
+      this.work.spend(COST.changedByte * (after?.content.length ?? 0))
       isRevised ||= !keepsRevision(before, after) || mayRestoreExpiry(before?.expiresAtMs, after?.expiresAtMs)
       isRevised ||= before?.content !== after?.content
       if (!isSilentChange(before, after)) this.#written.add(key)

@@ -1,3 +1,4 @@
+import { PAGE_LENGTH, PagedText, type TextSlicer } from '../../../base/index.ts'
 import type { ByteString, Patch } from '../../../../protocols/kv/index.ts'
 import { COST } from '../work-meter.ts'
 import type { WorkMeter } from '../work-meter.ts'
@@ -17,20 +18,23 @@ const NO_BYTES = new Uint8Array(0)
 
 /**
  * The immutable bytes of a record, loaded or encoded lazily. A stored record is read from the disk on first use. A
- * B+tree node or a collection's root is encoded only if its bytes are needed.
+ * B+tree node or a collection's root is encoded only if its bytes are needed. Parts of a string are read and
+ * overwritten without building its whole text.
  */
 export class RecordContent {
   readonly length: number
   #text: ByteString | undefined
   #node: TreeNode | undefined
   #root: Root | undefined
+  #paged: PagedText | undefined
   #mayOverwrite = false
   readonly #read: (() => ByteString) | undefined
 
-  constructor(length: number, text: ByteString | undefined, read?: () => ByteString) {
+  constructor(length: number, text: ByteString | undefined, read?: () => ByteString, slice?: TextSlicer) {
     this.length = length
     this.#text = text
     this.#read = read
+    this.#paged = slice && new PagedText(length, slice)
   }
 
   static of(text: ByteString): RecordContent {
@@ -75,9 +79,10 @@ export class RecordContent {
     return (this.#root ??= decodeRoot(this.text(work)))
   }
 
-  /** The record's bytes, or undefined if they have not been read from disk yet. */
+  /** The record's bytes, or undefined if it is a stored record that has not been read in full. */
   #loadedText(): ByteString | undefined {
-    return (this.#text ??= this.#node?.text ?? (this.#root && encodeRoot(this.#root)))
+    if (this.#read !== undefined) return this.#text
+    return (this.#text ??= this.#node?.text ?? (this.#root ? encodeRoot(this.#root) : this.#paged?.slice(0, Infinity)))
   }
 
   /**
@@ -92,17 +97,59 @@ export class RecordContent {
   }
 
   /**
+   * Returns the bytes from `start` up to `end`, or up to the record's end. Neither position may be negative.
+   * @throws what `text` throws
+   */
+  slice(work: WorkMeter, start: number, end: number): ByteString {
+    const part = (this.#paged ?? this.text(work, 0)).slice(start, end)
+    work.spend(COST.byte * part.length)
+    return part
+  }
+
+  /**
+   * Returns a copy with `part` at `offset`. A gap before `offset` is filled with zeros.
+   * @throws what `text` throws
+   */
+  overwrite(work: WorkMeter, offset: number, part: ByteString): RecordContent {
+    const pageCount = this.length / PAGE_LENGTH
+    work.spend(COST.write + COST.byte * (pageCount + part.length + Math.max(0, offset - this.length)))
+    if (this.#paged === undefined) {
+      const text = this.text(work, 0)
+      this.#paged = new PagedText(this.length, (start, end) => text.slice(start, end))
+    }
+    const content = new RecordContent(Math.max(this.length, offset + part.length), undefined)
+    content.#paged = this.#paged.overwrite(offset, part)
+    content.#mayOverwrite = true
+    return content
+  }
+
+  /** An upper bound on the bytes that `patchFrom` logs. */
+  patchBytesMax(before: RecordContent | undefined): number {
+    const { start, end } = this.#changedSince(before) ?? { start: 0, end: before === this ? 0 : this.length }
+    return Math.min(this.length, end - start + KEPT_BYTES_MIN)
+  }
+
+  #changedSince(before: RecordContent | undefined): ReturnType<PagedText['changedSince']> {
+    return before && before.#paged && this.#paged?.changedSince(before.#paged)
+  }
+
+  /**
    * Computes the patch that turns `before` into this content, which must be newly written. Never reads from the disk:
    * it compares only with bytes that are already loaded. The patch may have `Patch.overwrites` only if this content was
-   * made by `ofRoot`, or by `ofNode` from a branch, or after `allowOverwrites`.
+   * made by `ofRoot` or `overwrite`, or by `ofNode` from a branch, or after `allowOverwrites`.
    */
   patchFrom(before: RecordContent | undefined): Patch {
     if (before === this) return { keptStart: this.length, keptEnd: 0, bytes: NO_BYTES }
-    if (before === undefined) return this.#diffText('')
+    if (before === undefined) return this.#diffText('', this.#loadedText()!)
+    const range = this.#changedSince(before)
+    if (range !== undefined) {
+      const { start, end } = range
+      return this.#diffText(before.#paged!.slice(start, end), this.#paged!.slice(start, end), start)
+    }
     return (
       (before.#node && this.#node?.diffItems(before.#node)) ??
       this.#diffCounts(before) ??
-      this.#diffText(before.#loadedText() ?? '')
+      this.#diffText(before.#loadedText() ?? '', this.#loadedText()!)
     )
   }
 
@@ -123,34 +170,39 @@ export class RecordContent {
     }
   }
 
-  #diffText(old: ByteString): Patch {
-    const text = this.#loadedText()!
+  /** Compares the old and the new bytes of a range that begins at `start`. The rest of the record is unchanged. */
+  #diffText(old: ByteString, text: ByteString, start = 0): Patch {
     const shorter = Math.min(old.length, text.length)
-    if (shorter >= KEPT_BYTES_MIN) {
-      const keptStart = longest(shorter, (from, to) => old.slice(from, to) === text.slice(from, to))
-      const keptEnd = longest(
-        shorter - keptStart,
-        (from, to) => old.slice(old.length - to, old.length - from) === text.slice(text.length - to, text.length - from)
+    const outside = this.length - text.length
+    if (outside + shorter >= KEPT_BYTES_MIN) {
+      const from = longest(shorter, (low, high) => old.slice(low, high) === text.slice(low, high))
+      const suffix = longest(
+        shorter - from,
+        (low, high) =>
+          old.slice(old.length - high, old.length - low) === text.slice(text.length - high, text.length - low)
       )
-      const overwrites = this.#mayOverwrite ? diffBytes(old, text, keptStart, text.length - keptEnd) : undefined
-      if (overwrites !== undefined) return { keptStart: text.length, keptEnd: 0, bytes: NO_BYTES, overwrites }
-      if (keptStart + keptEnd >= KEPT_BYTES_MIN)
-        return { keptStart, keptEnd, bytes: bytesOf(text.slice(keptStart, text.length - keptEnd)) }
+      const to = text.length - suffix
+      const overwrites = this.#mayOverwrite ? diffBytes(old, text, from, to, start) : undefined
+      if (overwrites !== undefined) return { keptStart: this.length, keptEnd: 0, bytes: NO_BYTES, overwrites }
+      if (outside + from + suffix >= KEPT_BYTES_MIN)
+        return { keptStart: start + from, keptEnd: this.length - start - to, bytes: bytesOf(text.slice(from, to)) }
     }
-    return { keptStart: 0, keptEnd: 0, bytes: bytesOf(text) }
+    return { keptStart: 0, keptEnd: 0, bytes: bytesOf(this.#loadedText()!) }
   }
 }
 
 /**
- * Encodes the offset and new value of each byte in [`from`, `to`) in which `text` differs from `old`. Returns undefined
- * if the lengths differ, the offsets are too large, or this would save too few bytes.
+ * Encodes the offset and new value of each byte in [`from`, `to`) in which `text` differs from `old`. Both begin at the
+ * record's offset `start`. Returns undefined if the lengths differ, the offsets are too large, or this would save too
+ * few bytes.
  */
-function diffBytes(old: ByteString, text: ByteString, from: number, to: number): Buffer | undefined {
-  if (old.length !== text.length || to > OVERWRITE_OFFSET_LIMIT) return undefined
+function diffBytes(old: ByteString, text: ByteString, from: number, to: number, start: number): Buffer | undefined {
+  if (old.length !== text.length || start + to > OVERWRITE_OFFSET_LIMIT) return undefined
   const bytesMax = to - from - KEPT_BYTES_MIN
   const overwrites: number[] = []
   for (let at = from; at < to && overwrites.length < bytesMax; at++)
-    if (old.charCodeAt(at) !== text.charCodeAt(at)) overwrites.push(at >> 8, at & 0xff, text.charCodeAt(at))
+    if (old.charCodeAt(at) !== text.charCodeAt(at))
+      overwrites.push((start + at) >> 8, (start + at) & 0xff, text.charCodeAt(at))
   return overwrites.length < bytesMax ? Buffer.from(overwrites) : undefined
 }
 

@@ -1,4 +1,4 @@
-import type { Bucket } from '../../../base/index.ts'
+import type { Bucket, TextSlicer } from '../../../base/index.ts'
 import type { ByteString, Lead } from '../../../../protocols/kv/index.ts'
 
 /** A stored record. A large one is left on the disk until `read` is called. */
@@ -10,6 +10,8 @@ export interface SourceRecord {
   /** True if no replica has the record's bytes, so `read` would throw. Known only for small records. */
   readonly isLost: boolean
   readonly read: () => ByteString
+  /** Reads a part of a large record. Given only if the record is in memory, so that this is cheap and cannot fail. */
+  readonly slice?: TextSlicer | undefined
 }
 
 export type TreeRecord = Pick<SourceRecord, 'sizeBytes' | 'isLost' | 'read'>

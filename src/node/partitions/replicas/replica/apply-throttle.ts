@@ -40,7 +40,7 @@ interface ThrottledReplica extends ScheduledReplica {
 
 /**
  * Keeps slaves from applying entries faster than the disk stores their results. An entry of a few bytes that changes an
- * expiry writes the whole value again. A master limits that when it proposes (`WriteAdmission`), but a slave that was
+ * expiry makes the whole value dirty. A master limits that when it proposes (`WriteAdmission`), but a slave that was
  * offline gets thousands of such entries in one message.
  */
 export class ApplyThrottle {

@@ -1,7 +1,14 @@
 import type { Bucket } from '../../../../../base/index.ts'
 import { keyText } from '../../../../../base/index.ts'
 import { ALL_BUCKETS, LARGE_VALUE_BYTES } from '../../../../../core/disk-format/index.ts'
-import { locateKey, treeRecordKey, treeRecordText, UnloadedValue, valueBytesOf } from '../../../../../core/kv/index.ts'
+import {
+  locateKey,
+  PatchedString,
+  treeRecordKey,
+  treeRecordText,
+  UnloadedValue,
+  valueBytesOf
+} from '../../../../../core/kv/index.ts'
 import type { StoredValue } from '../../../../../core/kv/index.ts'
 import { bucketOf, databaseBucket, tagOf } from '../../../../../core/placement/index.ts'
 import { bytesOf, Keyspace, WorkMeter } from '../../../../../core/redis/index.ts'
@@ -103,5 +110,7 @@ function recordOf(stored: StoredValue | undefined): SourceRecord | undefined {
   const sizeBytes = valueBytesOf(stored)
   // Small values are always loaded into memory, so a small value that is not loaded must have been lost to disk damage.
   const isLost = stored instanceof UnloadedValue && sizeBytes < LARGE_VALUE_BYTES
-  return { revision, expiresAtMs, typeTag, sizeBytes, isLost, read: () => keyText(stored.value) }
+  const slice =
+    stored instanceof UnloadedValue || sizeBytes < LARGE_VALUE_BYTES ? undefined : PatchedString.slicerOf(stored)
+  return { revision, expiresAtMs, typeTag, sizeBytes, isLost, read: () => keyText(stored.value), slice }
 }
