@@ -1,6 +1,6 @@
 import { compareKeys, viewOf } from '../../../../base/index.ts'
 import type { BucketRange, Revision } from '../../../../base/index.ts'
-import { hasExpired } from '../../../../core/kv/index.ts'
+import { hasExpired, valueBytesOf } from '../../../../core/kv/index.ts'
 import type { StoredValue } from '../../../../core/kv/index.ts'
 import { LARGE_VALUE_BYTES } from '../../../../core/disk-format/index.ts'
 import {
@@ -77,12 +77,12 @@ export function toFoundKey(
   values: CacheScope['values'],
   valueBytes?: number
 ): FoundKey {
-  const { value, revision, expiresAtMs } = stored
+  const { revision, expiresAtMs } = stored
   const type = collectionTypeOf(stored.typeTag)
   if (type !== undefined) return foundCollection(key, revision, type, expiresAtMs)
-  if (values === 'small' && (valueBytes !== undefined || value.length >= LARGE_VALUE_BYTES))
-    return foundKeyWithSize(key, revision, valueBytes ?? value.length, expiresAtMs)
-  return foundKey(key, revision, values === 'none' ? undefined : value, expiresAtMs)
+  if (values === 'small' && (valueBytes !== undefined || valueBytesOf(stored) >= LARGE_VALUE_BYTES))
+    return foundKeyWithSize(key, revision, valueBytes ?? valueBytesOf(stored), expiresAtMs)
+  return foundKey(key, revision, values === 'none' ? undefined : stored.value, expiresAtMs)
 }
 
 const heldBytes = ({ key, value }: FoundKey): number => key.length + (value?.length ?? 0)
