@@ -327,12 +327,12 @@ export class WriteAdmission {
       keptBytes: 0,
       mayHaveExpired: replica.group.appliedIndex < (this.#inheritedIndex ?? 0)
     }
-    const read = (key: Uint8Array, isKept: boolean): void => {
+    const read = (key: Uint8Array, isKept: boolean, isFreeIfDirty: boolean): void => {
       const bucket = bucketOf(key, database)
       if (!machine.owns(bucket) || stored.readBytes >= UNAPPLIED_READ_BYTES_MAX) return
       const { record, text } = locateKey(machine.counts, bucket, database, key)
       const found = machine.peekRecord(bucket, record, text)
-      const bytes = valueBytesOf(found)
+      const bytes = isFreeIfDirty && machine.unflushedWrite(text)?.isFrozen === false ? 0 : valueBytesOf(found)
       if ((found?.expiresAtMs ?? 0) > machine.counts.timeMs) stored.mayHaveExpired = true
       stored.readBytes += bytes
       if (isKept) stored.keptBytes += bytes
@@ -340,9 +340,11 @@ export class WriteAdmission {
     try {
       for (const { op, key } of operations) {
         const { foundBytes } = definitionOf(op)
-        read(key, foundBytes === 'returned' || foundBytes === 'rewritten')
+        // A replica reads a value only once for repeated changes of its expiry, unless another operation aborts them.
+        const isLoneExpiry = foundBytes === 'rewritten' && operations.length === 1
+        read(key, foundBytes === 'returned' || foundBytes === 'rewritten', isLoneExpiry)
       }
-      for (const { key } of checks) read(key, false)
+      for (const { key, kind } of checks) read(key, false, kind !== 'value')
     } catch (error) {
       if (!isReadError(error)) throw error // damage is dealt with when the entry is applied
     }

@@ -59,7 +59,7 @@ export class WriteBackScheduler {
   readonly #bytesPerMs: number
   readonly #totalMax: Readonly<Backlog>
   readonly #total: Backlog = { logBytes: 0, dirtyBytes: 0 }
-  readonly #backlogs = new Map<DirtyReplica, Backlog>()
+  readonly #backlogs = new Map<DirtyReplica, Backlog & { exemptBytes: number }>()
   /**
    * The replicas that may be in the middle of a write-back (encoding their in-memory changes for the disk), oldest
    * first.
@@ -96,15 +96,18 @@ export class WriteBackScheduler {
   applied(replica: DirtyReplica, logBytes: number): void {
     const { dirtyBytes, dirtyCount } = replica.machine
     let backlog = this.#backlogs.get(replica)
-    if (backlog === undefined) this.#backlogs.set(replica, (backlog = { logBytes: 0, dirtyBytes: 0 }))
+    if (backlog === undefined) this.#backlogs.set(replica, (backlog = { logBytes: 0, dirtyBytes: 0, exemptBytes: 0 }))
     this.#growthBytes += Math.max(logBytes, dirtyBytes - backlog.dirtyBytes)
+    // The most that small entries have made dirty at once counts only towards the node's limit. Otherwise every change
+    // of a part of the largest value would store that value.
+    backlog.exemptBytes = Math.max(backlog.exemptBytes, dirtyBytes - backlog.dirtyBytes - logBytes)
     this.#total.logBytes += logBytes
     this.#total.dirtyBytes += dirtyBytes - backlog.dirtyBytes
     backlog.logBytes += logBytes
     backlog.dirtyBytes = dirtyBytes
     if (
       backlog.logBytes >= this.#budget.unstoredBytesMax ||
-      dirtyBytes >= this.#totalMax.dirtyBytes / 2 ||
+      dirtyBytes - backlog.exemptBytes >= this.#totalMax.dirtyBytes / 2 ||
       dirtyCount >= DIRTY_COUNT_MAX
     )
       replica.beginWriteBack()
