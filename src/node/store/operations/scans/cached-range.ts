@@ -40,7 +40,16 @@ const EARLY_COUNT_MAX = { puts: 256, deletions: 65_536 } as const
  * That bounds the cost of keeping it up to date.
  */
 const UNREAD_COUNT_MAX = 1024
-const NO_BYTES = Buffer.alloc(0)
+
+/** A buffer of keys with their headers. A `DataView` reads numbers several times faster than a `Buffer` does. */
+type Packed = Readonly<{ memory: ArrayBuffer; bytes: Uint8Array; view: DataView }>
+
+function allocate(sizeBytes: number): Packed {
+  const bytes = Buffer.allocUnsafeSlow(sizeBytes)
+  return { memory: bytes.buffer, bytes, view: new DataView(bytes.buffer) }
+}
+
+const NOTHING_PACKED = allocate(0)
 
 /** Which records a cached range holds, and in which form. */
 export interface CacheScope {
@@ -111,7 +120,7 @@ export class CachedRange {
   sizeBytes = CACHED_RANGE_BYTES
   /** The keys in scan order. A number is the offset of a key in `#packed`. */
   #keys: Array<FoundKey | number> = []
-  #packed: Buffer = NO_BYTES
+  #packed = NOTHING_PACKED
   /** The writes that were applied while the disk was being read. Undefined once the cached range is filled. */
   #early: Array<readonly [Uint8Array, StoredValue | undefined]> | undefined = []
   /**
@@ -145,7 +154,7 @@ export class CachedRange {
     }
     const within = keys.slice(0, keys.findLastIndex(({ key }) => isInSpan(this.span, key)) + 1)
     const sizeBytes = within.reduce((sum, found) => sum + HEAD_BYTES + heldBytes(found), 0)
-    if (sizeBytes > 0) this.#packed = Buffer.allocUnsafeSlow(sizeBytes)
+    if (sizeBytes > 0) this.#packed = allocate(sizeBytes)
     let at = 0
     this.#keys = within.map((found) => {
       const place = at
@@ -209,10 +218,16 @@ export class CachedRange {
     const { reverse, values } = this.subject
     let at = this.#countBefore(key)
     if (reverse && at > 0 && this.#compareAt(at - 1, key) === 0) at--
-    if (at < this.#keys.length && this.#compareAt(at, key) === 0) this.#remove(at)
-    if (stored === undefined) return
-    const found = toFoundKey(key, stored, values)
-    const own = Buffer.allocUnsafeSlow(HEAD_BYTES + heldBytes(found))
+    const kept = at < this.#keys.length && this.#compareAt(at, key) === 0 ? this.#keys[at] : undefined
+    const found = stored && toFoundKey(key, stored, values)
+    // Without values, only the header changes, and no page refers to that.
+    if (found && values === 'none' && typeof kept === 'number' && ++this.#unreadCount <= UNREAD_COUNT_MAX) {
+      pack(found, this.#packed, kept)
+      return
+    }
+    if (kept !== undefined) this.#remove(at)
+    if (found === undefined) return
+    const own = allocate(HEAD_BYTES + heldBytes(found))
     pack(found, own, 0)
     this.#keys.splice(at, 0, unpack(own, 0))
     this.sizeBytes += WRITTEN_BYTES + heldBytes(found)
@@ -271,10 +286,10 @@ export class CachedRange {
   #compareAt(at: number, key: Uint8Array): number {
     const kept = this.#keys[at]!
     if (typeof kept !== 'number') return compareKeys(kept.key, key)
-    const packed = this.#packed
-    const keyBytes = packed.readUInt16LE(kept)
+    const { bytes, view } = this.#packed
+    const keyBytes = view.getUint16(kept)
     for (let index = 0, count = Math.min(keyBytes, key.length); index < count; index++) {
-      const difference = packed[kept + HEAD_BYTES + index]! - key[index]!
+      const difference = bytes[kept + HEAD_BYTES + index]! - key[index]!
       if (difference !== 0) return difference
     }
     return keyBytes - key.length
@@ -282,29 +297,29 @@ export class CachedRange {
 }
 
 /** Encodes a key with its metadata and value into `packed` at offset `at`. Returns the end offset. */
-function pack({ key, revision, value, valueBytes, type, expiresAtMs }: FoundKey, packed: Buffer, at: number): number {
-  packed.writeUInt16LE(key.length, at)
-  packed.writeUInt32LE(value?.length ?? valueBytes ?? 0, at + 2)
-  packed[at + 6] = value !== undefined ? FORM.value : valueBytes !== undefined ? FORM.head : FORM.key
-  if (type !== undefined) packed[at + 6] = FORM.collection + VALUE_TYPES.indexOf(type)
-  packed.writeDoubleLE(revision, at + 7)
-  packed.writeDoubleLE(expiresAtMs ?? NaN, at + 15)
-  packed.set(key, at + HEAD_BYTES)
-  if (value !== undefined) packed.set(value, at + HEAD_BYTES + key.length)
+function pack(found: FoundKey, { bytes, view }: Packed, at: number): number {
+  const { key, revision, value, valueBytes, type, expiresAtMs } = found
+  view.setUint16(at, key.length)
+  view.setUint32(at + 2, value?.length ?? valueBytes ?? 0)
+  bytes[at + 6] = value !== undefined ? FORM.value : valueBytes !== undefined ? FORM.head : FORM.key
+  if (type !== undefined) bytes[at + 6] = FORM.collection + VALUE_TYPES.indexOf(type)
+  view.setFloat64(at + 7, revision)
+  view.setFloat64(at + 15, expiresAtMs ?? NaN)
+  bytes.set(key, at + HEAD_BYTES)
+  if (value !== undefined) bytes.set(value, at + HEAD_BYTES + key.length)
   return at + HEAD_BYTES + key.length + (value?.length ?? 0)
 }
 
-function unpack(packed: Buffer, at: number): FoundKey {
-  const { buffer } = packed
-  const key = viewOf(buffer, at + HEAD_BYTES, packed.readUInt16LE(at))
-  const valueBytes = packed.readUInt32LE(at + 2)
-  const form = packed[at + 6]!
-  const revision = packed.readDoubleLE(at + 7) as Revision
-  const expiry = packed.readDoubleLE(at + 15)
+function unpack({ memory, bytes, view }: Packed, at: number): FoundKey {
+  const key = viewOf(memory, at + HEAD_BYTES, view.getUint16(at))
+  const valueBytes = view.getUint32(at + 2)
+  const form = bytes[at + 6]!
+  const revision = view.getFloat64(at + 7) as Revision
+  const expiry = view.getFloat64(at + 15)
   const expiresAtMs = Number.isNaN(expiry) ? undefined : expiry
   if (form > FORM.collection)
     return foundCollection(key, revision, VALUE_TYPES[form - FORM.collection] as CollectionType, expiresAtMs)
   if (form === FORM.head) return foundKeyWithSize(key, revision, valueBytes, expiresAtMs)
-  const value = form === FORM.value ? viewOf(buffer, at + HEAD_BYTES + key.length, valueBytes) : undefined
+  const value = form === FORM.value ? viewOf(memory, at + HEAD_BYTES + key.length, valueBytes) : undefined
   return foundKey(key, revision, value, expiresAtMs)
 }
