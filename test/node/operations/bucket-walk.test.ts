@@ -6,7 +6,7 @@ import { expect, suite } from '../../harness.ts'
 
 suite('a walk over buckets', ({ test }) => {
   test('reads an integer number of keys, and no more buckets than the share of matching keys suggests', () => {
-    const buckets = Array.from({ length: 256 }, (_, at) => toBucket(at))
+    const buckets = { first: toBucket(0), last: toBucket(255) }
     const limits = { span: spanOf({}), reverse: false, after: undefined, countMax: 2000, bytesMax: Infinity }
     const walk = new BucketWalk(limits, buckets, () => 230)
     const keys = Array.from({ length: 97 }, (_, at) => foundKey(Uint8Array.of(at), toRevision(1), undefined, undefined))

@@ -466,7 +466,8 @@ suite('a scan', ({ test }) => {
     await world.run(12_000)
     const reads = watchReads(world)
     expect.equal((await pages(world, { prefix: bytes('k001'), limit: 20 })).flat(), keys.slice(10, 20))
-    expect.equal((await pages(world, { prefix: bytes('few:'), order: 'any' })).flat().sort(), ['few:1', 'few:2'])
+    const few = await pages(world, { prefix: bytes('few:'), order: 'any', limit: 10_000 })
+    expect.equal(few.flat().sort(), ['few:1', 'few:2'])
     expect.ok(reads.ranges < 30 && reads.entries < 40, JSON.stringify(reads))
   })
 
@@ -525,6 +526,43 @@ suite('a scan', ({ test }) => {
     await check()
     await clear(world, 'c', { database: 1 })
     model.clear()
+    await check()
+  })
+
+  test('in any order comes from memory when it is repeated, and shows every write, whether its keys are few or many', async () => {
+    const world = await startGrownCluster('walks', 'a', 2, { tuning: { valueCacheBytes: 24 * 1024 * 1024 } })
+    const keys = new Set([...numbered('few', 40), ...numbered('many', 600), ...numbered('many{t}', 60)])
+    await fill(world, [...keys])
+    const check = async (): Promise<void> => {
+      for (const [prefix, reverse, limit] of [
+        ['few', false, 7],
+        ['few', true, 1],
+        ['many', false, 25],
+        ['', true, 30]
+      ] as const) {
+        const expected = [...keys].filter((key) => key.startsWith(prefix)).sort()
+        if (reverse) expected.reverse()
+        expected.sort((one, other) => bucketOf(bytes(one)) - bucketOf(bytes(other)))
+        const found = await pages(world, { prefix: bytes(prefix), order: 'any', reverse, limit })
+        expect.equal(found, inPagesOf(limit, expected))
+      }
+    }
+    await check()
+    await check()
+    const reads = watchReads(world)
+    await check()
+    expect.is(reads.calls, 0)
+    for (const key of ['few0003', 'many0004', 'many{t}0005']) {
+      await transact(world, 'a', [{ op: 'delete', key: bytes(key) }])
+      keys.delete(key)
+    }
+    await fill(world, ['few0050', 'many{t}x'])
+    keys.add('few0050').add('many{t}x')
+    await check()
+    await fill(world, ['few0001', 'many0001'], { expiry: { kind: 'after', ms: 100 } })
+    await fill(world, ['few0001'])
+    await world.run(2200)
+    keys.delete('many0001')
     await check()
   })
 

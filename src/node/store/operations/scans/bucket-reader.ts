@@ -61,12 +61,8 @@ export class BucketReader {
   readonly #query: ScanQuery
   /** The part of the scan's key range that has not been read yet. */
   readonly #span: KeySpan
-  readonly #isOneBucket: boolean
-  /**
-   * Whether this scan query uses the cache of recently scanned key ranges. An unordered scan (order `any`) over several
-   * buckets does not: it finishes one bucket at a time, and has nothing to read ahead.
-   */
-  readonly #usesCache: boolean
+  /** Whether several buckets are merged. Otherwise the page takes all that it can from one source, and then the next. */
+  readonly #isMerge: boolean
   readonly #values: CacheScope['values']
   readonly #skippedCounts = new Map<BucketRange, number>()
   /** The sources that were read from the disk. */
@@ -82,10 +78,8 @@ export class BucketReader {
     this.#queue = queue
     this.#query = query
     this.#span = spanAfter(query.span, query.after, query.reverse)
-    this.#isOneBucket = query.buckets.first === query.buckets.last
-    const isMerge = query.order === 'bytes' && !this.#isOneBucket
-    this.#usesCache = cache.isEnabled && (isMerge || this.#isOneBucket)
-    this.#values = !query.withValues ? 'none' : isMerge ? 'small' : 'all'
+    this.#isMerge = query.order === 'bytes' && query.buckets.first !== query.buckets.last
+    this.#values = !query.withValues ? 'none' : this.#isMerge ? 'small' : 'all'
   }
 
   skippedCountIn(source: BucketRange): number {
@@ -101,7 +95,7 @@ export class BucketReader {
    * tombstones.
    */
   noteEmpty(source: BucketRange): void {
-    if (!this.#usesCache || this.#aheadBytes(source) < CACHED_RANGE_BYTES) return
+    if (!this.#cache.isEnabled || this.#aheadBytes(source) < CACHED_RANGE_BYTES) return
     const subject = this.#cacheScopeOf(source)
     const known = this.#cache.find(subject, this.#span, 'last')
     if (known === undefined || !containsSpan(known.span, this.#span))
@@ -109,14 +103,14 @@ export class BucketReader {
   }
 
   /**
-   * Serves a bucket read from the cache, or returns undefined if the disk is needed. In a multi-bucket scan, the result
-   * may have fewer keys than requested, because the page may need no more from this bucket. In a single-bucket scan it
-   * has to be complete, so that the page is from one point in time.
+   * Serves a bucket read from the cache, or returns undefined if the disk is needed. In a merge, the result may have
+   * fewer keys than requested, because the page may need no more from this source. Otherwise it has to be complete, so
+   * that the page of a single bucket is from one point in time.
    */
   fromMemory(request: RunRead<BucketRange>, timeMs: number): PagePart | undefined {
     this.#share ??= request
-    const { known } = this.#lookUp(request, this.#isOneBucket ? 'farthest' : 'last')
-    if (known.end === 'cached-range' && (this.#isOneBucket || known.keys.length === 0)) return undefined
+    const { known } = this.#lookUp(request, this.#isMerge ? 'last' : 'farthest')
+    if (known.end === 'cached-range' && (!this.#isMerge || known.keys.length === 0)) return undefined
     return this.#withoutExpired(request, partOf(known), timeMs)
   }
 
@@ -126,7 +120,7 @@ export class BucketReader {
    * @param readCount how many bucket reads are sent to the disk together, including this one
    */
   plan(request: RunRead<BucketRange>, readCount: number): PlannedRead {
-    const { reverse, after } = this.#query
+    const { reverse, buckets } = this.#query
     const { source } = request.run
     const subject = this.#cacheScopeOf(source)
     const { cachedRange: before, known } = this.#lookUp(request, 'farthest')
@@ -143,22 +137,17 @@ export class BucketReader {
       bytesMax: limits.bytesMax,
       headsSuffice: this.#values === 'none' ? 'all' : this.#values === 'small'
     }
-    if (!this.#usesCache) return { request, disk, known }
+    if (!this.#cache.isEnabled) return { request, disk, known }
     // The new cached range also gets the cached keys that this query has already read. The page may end before those
     // keys, and the scan's next page then needs them again.
-    const { passed, keys = [] } = before?.divide(this.#span) ?? {}
+    const after = this.#isMerge || source.first === buckets.first ? this.#query.after : undefined
+    const { passed, keys = [] } = before?.divide(spanAfter(this.#query.span, after, reverse)) ?? {}
     const full = before === undefined ? span : withStart(span, startOf(before.span, reverse), reverse)
     const cachedRange = this.#cache.begin(subject, spanAfter(full, passed, reverse), this.#aheadBytes(source))
     cachedRange.readCount = limits.countMax
     cachedRange.keptCount =
       before === undefined ? Number(after === undefined) : Math.max(0, before.keptCount - Number(passed !== undefined))
     return { request, disk, known, next: { cachedRange, before, keys } }
-  }
-
-  /** Plans to list the first keys that these buckets have in the whole span of the scan. */
-  planList(buckets: BucketRange, countMax: number): SourceRead {
-    const { generations } = this.#cacheScopeOf(buckets)
-    return { buckets, generations, span: this.#query.span, reverse: false, countMax, bytesMax: Infinity }
   }
 
   /** Drops the cached range that a planned read was going to fill. Called if the read's result will not be cached. */
@@ -196,7 +185,7 @@ export class BucketReader {
   }
 
   #aheadBytes({ first, last }: BucketRange): number {
-    return this.#cache.aheadBytes(this.#isOneBucket ? 1 : BUCKET_COUNT / (last - first + 1))
+    return this.#cache.aheadBytes(this.#isMerge ? BUCKET_COUNT / (last - first + 1) : 1)
   }
 
   #cacheScopeOf(buckets: BucketRange): CacheScope {
@@ -217,9 +206,7 @@ export class BucketReader {
     choice: 'last' | 'farthest'
   ): { readonly cachedRange: CachedRange | undefined; readonly known: CachedKeys } {
     const span = this.#spanOf(request)
-    const cachedRange = this.#usesCache
-      ? this.#cache.find(this.#cacheScopeOf(request.run.source), span, choice)
-      : undefined
+    const cachedRange = this.#cache.find(this.#cacheScopeOf(request.run.source), span, choice)
     if (cachedRange === undefined) return { cachedRange, known: NOTHING_KNOWN }
     if (request.after === undefined) cachedRange.keptCount = REPEATED_PAGES_MAX
     const countMax = request.countMax + SKIPPED_FACTOR * this.skippedCountIn(request.run.source)
@@ -245,13 +232,13 @@ export class BucketReader {
   ): Pick<PageLimits, 'span' | 'countMax' | 'bytesMax'> {
     const countMax = Math.max(1, request.countMax - known.keys.length)
     const bytesMax = known.keys.reduce((left, found) => left - foundBytes(found), request.bytesMax)
-    if (!this.#usesCache || this.#read.has(request.run.source))
+    if (!this.#cache.isEnabled || this.#read.has(request.run.source))
       return { span: this.#spanOf(request), countMax, bytesMax }
     const aheadBytes = this.#aheadBytes(request.run.source)
     const aheadCount =
       before === undefined ? 0 : Math.min(GROWTH_FACTOR * before.readCount, Math.ceil(aheadBytes / before.meanKeyBytes))
     const span = spanAfter(this.#query.span, request.after, request.reverse)
-    if (this.#isOneBucket) return { span, countMax: Math.max(countMax, aheadCount), bytesMax }
+    if (!this.#isMerge) return { span, countMax: Math.max(countMax, aheadCount), bytesMax }
     const share = this.#share ?? request
     // `share.bytesMax` is this bucket's part of the page's byte limit. An average page takes about a quarter of that
     // from one bucket, so the disk read's byte limit is at least that quarter.

@@ -1,6 +1,8 @@
+import { compareKeys, toBucket } from '../../../../base/index.ts'
 import type { Bucket, BucketRange } from '../../../../base/index.ts'
+import { bucketOf } from '../../../../core/placement/index.ts'
 import { foundBytes } from '../../../../../protocols/kv/index.ts'
-import type { FoundKey } from '../../../../../protocols/kv/index.ts'
+import type { FoundKey, ScanQuery, ScanResult } from '../../../../../protocols/kv/index.ts'
 import { countOfFullPage } from './page-merge.ts'
 import type { PageLimits, PagePart, Run, RunRead } from './page-merge.ts'
 
@@ -9,6 +11,8 @@ import type { PageLimits, PagePart, Run, RunRead } from './page-merge.ts'
  * have matched so far. This read-ahead (the "reach") grows by at most this factor per round.
  */
 const REACH_FACTOR = 4
+/** The first round reads at most this many buckets. They show how densely the span's keys fill the others. */
+const SAMPLE_COUNT = 4
 
 /**
  * Collects a page of a scan with the order `any`, by reading one bucket after another instead of sorting the keys. Has
@@ -17,8 +21,10 @@ const REACH_FACTOR = 4
 export class BucketWalk {
   readonly #limits: PageLimits
   readonly #keyCountOf: (bucket: Bucket) => number
-  /** The buckets that have not been read to their end yet, in order. */
-  readonly #runs: Array<Run<BucketRange>>
+  readonly #buckets: BucketRange
+  /** The buckets with keys before `#nextBucket` that have not been read to their end yet, in order. */
+  readonly #runs: Array<Run<BucketRange>> = []
+  #nextBucket: number
   readonly #keys: FoundKey[] = []
   #sizeBytes = 0
   #reach = 1
@@ -26,6 +32,7 @@ export class BucketWalk {
    * An upper bound on the number of keys in the buckets that have been read completely: the sum of their `keyCountOf`.
    */
   #passedCount = 0
+  #passedRunCount = 0
   /** The first bucket that was not yet completely read when `nextReads` last planned a batch of disk reads. */
   #roundBucket: Bucket | undefined
 
@@ -33,16 +40,11 @@ export class BucketWalk {
    * @param keyCountOf returns an upper bound on the number of keys in a bucket. The bound decides how many buckets are
    * read together
    */
-  constructor(limits: PageLimits, buckets: readonly Bucket[], keyCountOf: (bucket: Bucket) => number) {
+  constructor(limits: PageLimits, buckets: BucketRange, keyCountOf: (bucket: Bucket) => number) {
     this.#limits = limits
     this.#keyCountOf = keyCountOf
-    this.#runs = buckets
-      .map((first, at) => ({
-        source: { first, last: first },
-        after: at === 0 ? limits.after : undefined,
-        isDone: false
-      }))
-      .filter(({ source }) => keyCountOf(source.first) > 0)
+    this.#buckets = buckets
+    this.#nextBucket = buckets.first
     this.#roundBucket = this.bucket
   }
 
@@ -51,7 +53,23 @@ export class BucketWalk {
    * if all buckets are finished.
    */
   get bucket(): Bucket | undefined {
-    return this.#runs[0]?.source.first
+    return this.#runAt(0)?.source.first
+  }
+
+  /** Whether the buckets that were passed had fewer than `density` keys of the span each. False after too few reads. */
+  isSparserThan(density: number): boolean {
+    const bucketCount = (this.bucket ?? this.#nextBucket) - this.#buckets.first
+    return this.#passedRunCount >= SAMPLE_COUNT && this.#keys.length < density * bucketCount
+  }
+
+  /** Runs are made on demand, because most pages need only a few of the buckets. */
+  #runAt(at: number): Run<BucketRange> | undefined {
+    while (at >= this.#runs.length && this.#nextBucket <= this.#buckets.last) {
+      const first = toBucket(this.#nextBucket++)
+      const after = first === this.#buckets.first ? this.#limits.after : undefined
+      if (this.#keyCountOf(first) > 0) this.#runs.push({ source: { first, last: first }, after, isDone: false })
+    }
+    return this.#runs[at]
   }
 
   get #remaining(): Pick<PageLimits, 'countMax' | 'bytesMax'> | undefined {
@@ -73,8 +91,8 @@ export class BucketWalk {
     this.#reach = this.bucket === this.#roundBucket ? 1 : Math.min(likelyReach, this.#reach * REACH_FACTOR)
     this.#roundBucket = this.bucket
     let leftCount = Math.ceil(remaining.countMax * this.#reach)
-    for (const run of this.#runs) {
-      if (leftCount <= 0) break
+    const readCountMax = Math.max(SAMPLE_COUNT, REACH_FACTOR * this.#passedRunCount)
+    for (let run; leftCount > 0 && reads.length < readCountMax && (run = this.#runAt(reads.length));) {
       const countMax = Math.min(remaining.countMax, leftCount)
       reads.push({ run, span, reverse, after: run.after, countMax, bytesMax: remaining.bytesMax })
       leftCount -= this.#keyCountOf(run.source.first)
@@ -97,6 +115,7 @@ export class BucketWalk {
     run.after = taken.length < keys.length ? taken.at(-1)?.key : after
     if (run.after !== undefined) return
     this.#runs.shift()
+    this.#passedRunCount++
     this.#passedCount += this.#keyCountOf(run.source.first)
   }
 
@@ -107,4 +126,24 @@ export class BucketWalk {
   page(): PagePart {
     return { keys: this.#keys, after: this.#runs[0]?.after }
   }
+}
+
+/**
+ * The page that a walk over `buckets` would collect.
+ * @param all all keys of the query's span in these buckets of database 0, and perhaps in others, in the query's direction
+ */
+export function pageOfWalk(all: readonly FoundKey[], query: ScanQuery, { first, last }: BucketRange): ScanResult {
+  const { after, reverse } = query
+  // Each number is a key's bucket and index, since a typed array sorts several times faster than objects.
+  const places: number[] = []
+  for (const [at, { key }] of all.entries()) {
+    const bucket = bucketOf(key)
+    const isPassed = bucket === first && after !== undefined && compareKeys(key, after) * (reverse ? -1 : 1) <= 0
+    if (bucket >= first && bucket <= last && !isPassed) places.push(bucket * all.length + at)
+  }
+  const sorted: FoundKey[] = []
+  for (const place of new Uint32Array(places).sort()) sorted.push(all[place % all.length]!)
+  const keys = sorted.slice(0, countOfFullPage(sorted, query))
+  const end = keys.length < sorted.length ? keys.at(-1)!.key : undefined
+  return { kind: 'scan', keys, last: end === undefined ? last : bucketOf(end), after: end }
 }

@@ -69,7 +69,7 @@ export class IndexReader {
     done: (outcome: RangeOutcome<SourceResult>) => void
   ): void {
     let read: SourceRead | undefined
-    this.list(
+    this.#list(
       () => (read = plan()),
       (listed) => {
         if (listed.kind !== 'read') done(listed)
@@ -80,7 +80,7 @@ export class IndexReader {
   }
 
   /** Lists the keys that may exist, without reading their records. `bytesMax` is ignored. */
-  list(plan: () => SourceRead | undefined, done: (outcome: RangeOutcome<Candidates>) => void): void {
+  #list(plan: () => SourceRead | undefined, done: (outcome: RangeOutcome<Candidates>) => void): void {
     let read: SourceRead | undefined
     let unflushed: Candidate[] = []
     this.#node.ranges.readRaw(

@@ -6,7 +6,7 @@ import { foundBytes, withClusterExpiry } from '../../../../../protocols/kv/index
 import type { ScanQuery, ScanResult } from '../../../../../protocols/kv/index.ts'
 import type { Damage } from '../../../../ports/index.ts'
 import type { StoreContext } from '../../context.ts'
-import { failed, MOVED, splitByIndexShard } from '../../../partitions/index.ts'
+import { failed, MOVED } from '../../../partitions/index.ts'
 import type {
   BucketRecord,
   BucketResult,
@@ -18,7 +18,7 @@ import type {
 } from '../../../partitions/index.ts'
 import { BucketReader } from './bucket-reader.ts'
 import type { PlannedRead } from './bucket-reader.ts'
-import { BucketWalk } from './bucket-walk.ts'
+import { BucketWalk, pageOfWalk } from './bucket-walk.ts'
 import { IndexReader } from './index-reader.ts'
 import type { SourceRead, SourceResult } from './index-reader.ts'
 import type { ListingCache } from './listing-cache.ts'
@@ -55,6 +55,11 @@ const UNINDEXED_BUCKETS_MAX = 4
 const LONG_PAGE_BUCKET_KEYS = 4
 /** A seek in a bucket takes about as long as it takes to skip this many keys of the index. */
 const SEEK_KEYS = 32
+/**
+ * A page in any order is taken from a listing of its whole span, if that has at most so many keys for each bucket, and
+ * for each key of the page. With more, a walk over the buckets is faster.
+ */
+const SPARSE_KEYS_MAX = { perBucket: 2, perPageKey: 16 }
 
 /** A scan waits for the repair of this many records at a time. */
 const REPAIRS_MAX = 1024
@@ -99,8 +104,7 @@ export class ReplicaScanServer {
     if (this.#permits.waitingCount >= CONCURRENCY.waitingMax)
       return task.work.settle(failed('overloaded', `${CONCURRENCY.waitingMax} scans are waiting for the disk`))
     const resume = (): void => {
-      const reader = new BucketReader(this.#listings, task.queue, task.query)
-      new ReplicaScan(this.#node, reader, this.totals, task, sliceVersion, (result) => {
+      new ReplicaScan(this.#node, this.#listings, this.totals, task, sliceVersion, (result) => {
         const respond = (): void => {
           if (task.moment.isLocal || !task.queue.reads.pageWaitsForTime(task.work, firstExpiryMs(result)))
             task.work.settle(withClusterExpiries(result, task.queue.machine.counts.slewEndMs))
@@ -152,12 +156,11 @@ const toSourceResult = ({ records, rest, last }: BucketResult): SourceResult => 
 
 /** Whether the key index is likely to be faster than a seek in each of these buckets (`src/node/store/operations/DESIGN.md`, "Scans"). */
 function usesIndex({ query, queue }: ScanTask, { first, last }: BucketRange): boolean {
-  const { database, order, span, after, countMax } = query
+  const { database, after, countMax } = query
   const bucketCount = last - first + 1
   // The index lists the keys of a cleared database until they are removed.
   if (database !== 0 || bucketCount <= UNINDEXED_BUCKETS_MAX || queue.machine.counts.clearedCount > BUCKET_COUNT)
     return false
-  if (order === 'any') return span.from.length > 0 || span.to !== undefined
   // In a long listing, a part of a shard is read faster bucket by bucket, without the keys of the other parts.
   return bucketCount >= INDEX_SHARD_BUCKETS || after === undefined || countMax < LONG_PAGE_BUCKET_KEYS * bucketCount
 }
@@ -168,6 +171,7 @@ function usesIndex({ query, queue }: ScanTask, { first, last }: BucketRange): bo
  */
 class ReplicaScan {
   readonly #node: StoreContext
+  readonly #listings: ListingCache
   readonly #reader: BucketReader
   readonly #totals: ReplicaScanServer['totals']
   readonly #task: ScanTask
@@ -175,25 +179,27 @@ class ReplicaScan {
   readonly #done: (result: RequestResult) => void
   /** The buckets that the response covers. */
   readonly #buckets: BucketRange
-  /** Set if the key index is used: for the keys, or with the order `any` to find the buckets that have some. */
+  /** Set if a page in byte order is read through the key index. */
   #index: IndexReader | undefined
   #page!: PageMerge<BucketRange> | BucketWalk
   #pauseAtMs: number
   #hasResult = false
+  #hasListedSpan = false
   /** The ids (`recordText`) of the records that this scan has found to be damaged beyond repair. */
   readonly #lost = new Set<string>()
   #roundCount = 0
 
   constructor(
     node: StoreContext,
-    reader: BucketReader,
+    listings: ListingCache,
     totals: ReplicaScanServer['totals'],
     task: ScanTask,
     sliceVersion: number,
     done: (result: RequestResult) => void
   ) {
     this.#node = node
-    this.#reader = reader
+    this.#listings = listings
+    this.#reader = new BucketReader(listings, task.queue, task.query)
     this.#totals = totals
     this.#task = task
     this.#sliceVersion = sliceVersion
@@ -201,27 +207,18 @@ class ReplicaScan {
     const { query, queue, work } = task
     const { first } = query.buckets
     // The replica may have lost the buckets, in which case `begin` reads nothing.
-    const buckets = { first, last: toBucket(Math.max(first, Math.min(query.buckets.last, queue.machine.counts.last))) }
-    const [shard] = usesIndex(task, buckets) ? splitByIndexShard(buckets, node.doubleBuffer.now) : []
-    this.#index = shard && new IndexReader(node)
-    this.#buckets = query.order === 'any' ? (shard ?? buckets) : buckets
+    this.#buckets = { first, last: toBucket(Math.max(first, Math.min(query.buckets.last, queue.machine.counts.last))) }
+    if (query.order === 'bytes' && usesIndex(task, this.#buckets)) this.#index = new IndexReader(node)
     this.#pauseAtMs = node.turn.nowMs + (work.deadlineMs - node.turn.nowMs) / 4
   }
 
   begin(): void {
     if (!this.#isValid) return this.#done(failed('misrouted', MOVED))
-    if (this.#task.query.order === 'bytes') return this.#merge()
-    if (this.#index === undefined) return this.#walk()
-    // With fewer keys than buckets, most seeks would be in vain.
-    const countMax = bucketsIn(this.#buckets).length
-    this.#index.list(
-      () => (this.#isValid ? this.#reader.planList(this.#buckets, countMax) : undefined),
-      (outcome) => {
-        if (!this.#isValid) return this.#done(failed('misrouted', MOVED))
-        const listed = outcome.kind === 'read' ? outcome.results[0] : undefined
-        this.#walk(listed?.isExhausted === true ? new Set(listed.keys.map(({ bucket }) => bucket)) : undefined)
-      }
-    )
+    const { query, queue } = this.#task
+    if (query.order === 'bytes') return this.#merge()
+    if (this.#buckets.first === this.#buckets.last) this.#withKeys([this.#buckets])
+    this.#page = new BucketWalk(query, this.#buckets, (bucket) => queue.machine.counts.keyCountIn(bucket))
+    this.next()
   }
 
   /** Begins a page in byte order. */
@@ -232,15 +229,27 @@ class ReplicaScan {
     this.next()
   }
 
-  /** Begins a page in any order. @param only the buckets that may have keys of the page, if that is known */
-  #walk(only?: ReadonlySet<Bucket>): void {
+  /**
+   * If the walk finds so few keys that most seeks are in vain, lists the whole span in byte order, and takes the page
+   * from that. The listing covers the partition, so that all pages use one cached range. The walk continues if the
+   * listing fails or is incomplete.
+   * @returns whether the listing has begun
+   */
+  #listsSparseSpan(walk: BucketWalk): boolean {
     const { query, queue } = this.#task
-    const buckets = bucketsIn(this.#buckets)
-    if (buckets.length === 1) this.#withKeys([this.#buckets])
-    this.#page = new BucketWalk(query, buckets, (bucket) =>
-      only?.has(bucket) === false ? 0 : queue.machine.counts.keyCountIn(bucket)
-    )
-    this.next()
+    const { first, last } = queue.machine.counts
+    const bucketCount = last - first + 1
+    const countMax = Math.min(SPARSE_KEYS_MAX.perBucket * bucketCount, SPARSE_KEYS_MAX.perPageKey * query.countMax)
+    if (this.#hasListedSpan || !walk.isSparserThan(countMax / bucketCount / 2)) return false
+    this.#hasListedSpan = true
+    const whole = { ...query, order: 'bytes', buckets: { first, last }, after: undefined, countMax } as const
+    const task = { ...this.#task, query: whole }
+    if (!usesIndex(task, whole.buckets)) return false
+    new ReplicaScan(this.#node, this.#listings, this.#totals, task, this.#sliceVersion, (listed) => {
+      if (listed.kind !== 'query' || listed.result.kind !== 'scan' || listed.result.after !== undefined) this.next()
+      else this.#done({ ...listed, result: pageOfWalk(listed.result.keys, query, this.#buckets) })
+    }).begin()
+    return true
   }
 
   /** Leaves out the sources that are empty, and lets the cache note them. */
@@ -294,7 +303,7 @@ class ReplicaScan {
     const result = reads.length === 0 || this.#shouldPause(nowMs) ? this.#result() : undefined
     if (result !== undefined) this.#done({ kind: 'query', result, ageMsMax })
     else if (nowMs >= work.deadlineMs) this.#done(failed('read_timeout', 'the disk was not read in time'))
-    else {
+    else if (!(this.#page instanceof BucketWalk && this.#listsSparseSpan(this.#page))) {
       const dry = reads.filter((read) => !this.#tookFromMemory(read))
       if (dry.length > 0) this.#read(dry)
       else this.next()
@@ -381,8 +390,8 @@ class ReplicaScan {
   }
 
   #readSources(plan: () => readonly SourceRead[], done: (outcome: RangeOutcome<SourceResult>) => void): void {
-    const { database, order } = this.#task.query
-    if (this.#index !== undefined && order === 'bytes')
+    const { database } = this.#task.query
+    if (this.#index !== undefined)
       return this.#index.read(
         () => plan()[0],
         () => this.#timeMs,
