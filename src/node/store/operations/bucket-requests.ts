@@ -78,12 +78,11 @@ export const coveredParts = (range: BucketRange, { buckets = [range] }: StoreOpt
  * only the start of its subrange (`restOf`).
  */
 export function splitByPartition({ cluster: { map } }: CallContext, buckets: BucketRange): BucketRange[] {
-  const subranges: Array<{ readonly first: Bucket; last: Bucket }> = []
-  for (let at: number = buckets.first; at <= buckets.last; at++) {
-    const [bucket, subrange] = [toBucket(at), subranges.at(-1)]
-    if (subrange !== undefined && (map === undefined || partitionAt(map, bucket) === partitionAt(map, subrange.first)))
-      subrange.last = bucket
-    else subranges.push({ first: bucket, last: bucket })
+  const subranges: BucketRange[] = []
+  for (let rest: BucketRange | undefined = buckets; rest !== undefined;) {
+    const last = toBucket(Math.min(rest.last, map === undefined ? Infinity : partitionAt(map, rest.first).range.last))
+    subranges.push({ first: rest.first, last })
+    rest = restOf(rest, last)
   }
   return subranges
 }
