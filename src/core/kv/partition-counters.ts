@@ -308,16 +308,20 @@ export class PartitionCounters {
         : { keyCount: entry.keyCount, sizeBytes: entry.sizeBytes + this.treesOf(entry.bucket, database).treeBytes }
     }
     const { keyCounts, bytesPerKey } = this.#plain()
+    let [countBefore, keyCount] = [0, 0]
+    for (let at = 0; at < keyCounts.length && this.first + at <= last; at++)
+      if (this.first + at < first) countBefore += keyCounts[at]!
+      else keyCount += keyCounts[at]!
     // Round at the two ends of the range, so that the estimates of adjacent ranges add up to the partition's bytes.
-    const plainBytesBefore = (end: number): number =>
-      Math.round(bytesPerKey * keyCounts.reduce((sum, count, at) => (this.first + at < end ? sum + count : sum), 0))
-    let keyCount = 0
-    let sizeBytes = plainBytesBefore(last + 1) - plainBytesBefore(first)
-    for (let bucket = Math.max(first, this.first); bucket <= Math.min(last, this.last); bucket++) {
-      const entry = this.#databases.get(bucket)
-      keyCount += entry?.keyCount ?? keyCounts[bucket - this.first] ?? 0
-      sizeBytes += (entry?.sizeBytes ?? 0) + (this.#trees.get(bucket)?.treeBytes ?? 0)
+    let sizeBytes = Math.round(bytesPerKey * (countBefore + keyCount)) - Math.round(bytesPerKey * countBefore)
+    const isCounted = (each: DatabaseCounts | TreeCounts): boolean =>
+      each.database === 0 && each.bucket >= first && each.bucket <= last
+    for (const each of this.#databases.values()) {
+      if (!isCounted(each)) continue
+      keyCount += each.keyCount
+      sizeBytes += each.sizeBytes
     }
+    for (const each of this.#trees.values()) if (isCounted(each)) sizeBytes += each.treeBytes
     return { keyCount, sizeBytes }
   }
 
