@@ -533,6 +533,16 @@ suite('Redis commands', ({ test, before, after, beforeEach, afterEach }) => {
       expect.equal([scanned.sort(), listed(await client.call('KEYS *')).sort()], [keys, keys])
       expect.ok(new Set(await client.pipeline(Array.from({ length: 6 }, () => 'RANDOMKEY'))).size > 1)
     })
+
+    test(`RANDOMKEY finds each of a few keys in database ${database}, and more than the first ones of a tag`, async () => {
+      const picked = async (keys: readonly string[]): Promise<Set<string>> => {
+        await client.pipeline([`SELECT ${database}`, 'FLUSHDB', ...keys.map((key) => ['SET', key, 1])])
+        return new Set(await client.pipeline(Array.from({ length: 150 }, () => 'RANDOMKEY')))
+      }
+      expect.equal([...(await picked(['a', 'b', '{b}c', 'd']))].sort(), ['"a"', '"b"', '"d"', '"{b}c"'])
+      const tagged = await picked(Array.from({ length: 300 }, (_, at) => `{t}${100 + at}`))
+      expect.ok([...tagged].some((key) => key > '"{t}2'))
+    })
   }
 
   test('docs/reference/redis.md lists exactly the commands and subcommands that there are', async () => {

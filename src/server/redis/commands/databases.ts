@@ -1,7 +1,8 @@
 /** The commands on whole databases: they list, count and clear keys. */
-import { toBucket } from '../../../base/index.ts'
+import { BUCKET_COUNT, toBucket } from '../../../base/index.ts'
 import type { BucketRange, Glob } from '../../../base/index.ts'
 import { randomInt } from 'node:crypto'
+import { bucketOf, tagBucket } from '../../../core/placement/index.ts'
 import { errorReply, OK } from '../../../core/redis/index.ts'
 import type { ScanResponse, ScannedKey, ScanRequest } from '../../../ports/index.ts'
 import { CommandError, failureReply, SYNTAX } from '../errors.ts'
@@ -18,6 +19,7 @@ const PAGE_KEY_COUNT_MAX = 1000
 /** `RANDOMKEY` picks from a page of this many keys. */
 const SAMPLE_KEY_COUNT = 100
 const INVALID_CURSOR = 'ERR invalid cursor'
+const ALL_BUCKETS: BucketRange = { first: toBucket(0), last: toBucket(BUCKET_COUNT - 1) }
 const NO_KEY = new Uint8Array()
 
 type Bounds = (ScanResponse & { readonly kind: 'page' })['bounds']
@@ -79,26 +81,28 @@ function filterExpired(
 }
 
 /**
- * Filters keys by a glob, and copies the matches so that they do not retain the scan's page. Yields when the time slice
- * ends, because matching one long key can take milliseconds.
+ * Filters keys by a glob. Yields when the time slice ends, because matching one long key can take milliseconds if the
+ * pattern has text between two `*`.
  */
 function match(
   { server, session }: ExclusiveContext,
   keys: readonly ScannedKey[],
   glob: Glob,
-  use: (found: readonly Buffer[], expiries: readonly number[]) => void
+  use: (found: readonly Uint8Array[], expiries: readonly number[]) => void
 ): void {
   const { slice } = server.gate.limits
-  const found: Buffer[] = []
+  const found: Uint8Array[] = []
   const expiries: number[] = []
   let at = 0
   const proceed = (): void => {
     for (let nowMs = performance.now(); at < keys.length; nowMs = slice.spend(nowMs)) {
       if (slice.isOver) return session.permit.awaitSlice(proceed, 'wait')
-      const { key, expiresAtMs = 0 } = keys[at++]!
-      if (!glob.matches(key)) continue
-      found.push(Buffer.from(key))
-      expiries.push(expiresAtMs)
+      for (const end = glob.searchedLength > 0 ? at + 1 : keys.length; at < end; at++) {
+        const { key, expiresAtMs = 0 } = keys[at]!
+        if (!glob.matches(key)) continue
+        found.push(key)
+        expiries.push(expiresAtMs)
+      }
     }
     use(found, expiries)
   }
@@ -124,7 +128,8 @@ function scan(args: Args, command: ExclusiveContext): void {
     page(command, { prefix: glob.prefix, limit, cursor, hasNumericCursor: true }, (keys, next, bounds) => {
       if (next === '0') fetchPage() // the scan made no progress, and a client would take cursor 0 for the end
       else
-        match(command, keys.filter(isWanted), glob, (found, expiries) => {
+        match(command, keys.filter(isWanted), glob, (matches, expiries) => {
+          const found = matches.map(latin1) // a view would retain the scan's page
           const rejection = command.listed && command.reserve(replyBytes(found))
           if (rejection !== undefined) return command.done(rejection)
           const [start, end] = bounds ?? []
@@ -177,48 +182,45 @@ function allKeys(args: Args, command: ExclusiveContext): void {
 }
 
 /**
- * Implements `RANDOMKEY`. The choice is uniform in a small database. In a larger one, it picks among the keys after a
- * random position in the key range.
+ * Implements `RANDOMKEY`: picks among the keys that follow the start of a random bucket, wrapping around. So the choice
+ * is uniform in a small database. A database above 0 or a tag may have all its keys in one bucket, so if such keys fill
+ * the sample, it is taken again from a random position in that bucket.
  */
 function randomKey(_args: Args, command: ExclusiveContext): void {
+  const { database } = command
   const pick = (keys: readonly ScannedKey[]): void => {
     command.done(keys[randomInt(Math.max(1, keys.length))]?.key ?? null)
   }
-  // Only a scan in the order of the buckets can leave some out. It begins at a random one, and wraps around.
-  const sampleBuckets = (buckets: readonly BucketRange[], rest: readonly BucketRange[], cursor?: string): void => {
-    const use = (keys: readonly ScannedKey[], next: string | undefined): void => {
-      if (keys.length > 0 || (next === undefined && rest.length === 0)) pick(keys)
-      else if (next === undefined) sampleBuckets(rest, [])
-      else sampleBuckets(buckets, rest, next)
+  const own = listedBuckets(command) ?? [ALL_BUCKETS]
+  const at = randomInt(Math.max(1, own.length))
+  if (own[at] === undefined) return pick([])
+  const { first, last } = own[at]
+  const start = database === 0 ? toBucket(randomInt(first, last + 1)) : first
+  const before = [...own.slice(0, at), ...(start > first ? [{ first, last: toBucket(start - 1) }] : [])]
+  const parts = [[{ first: start, last }, ...own.slice(at + 1)], before]
+  const sample = (keys: readonly ScannedKey[], cursor?: string): void => {
+    const use = (more: readonly ScannedKey[], next: string | undefined): void => {
+      const found = keys.concat(more)
+      if (next === undefined) parts.shift()
+      if (found.length < SAMPLE_KEY_COUNT && parts[0]?.[0] !== undefined) sample(found, next)
+      else if (next === undefined) pick(found)
+      else resample(found)
     }
-    page(command, { limit: SAMPLE_KEY_COUNT, cursor }, use, buckets)
+    page(command, { limit: SAMPLE_KEY_COUNT - keys.length, cursor }, use, parts[0])
   }
-  const own = listedBuckets(command)
-  if (own !== undefined) {
-    const start = own[randomInt(Math.max(1, own.length))]
-    return sampleBuckets(start ? [{ ...start, first: toBucket(randomInt(start.first, start.last + 1)) }] : [], own)
+  const resample = (keys: readonly ScannedKey[]): void => {
+    const lowest = keys[0]!
+    const bucket = bucketOf(lowest.key, database)
+    const isSpread = database === 0 && (tagBucket(lowest.key) === undefined || bucketOf(keys.at(-1)!.key) !== bucket)
+    if (isSpread) return pick(keys)
+    const buckets = [{ first: bucket, last: bucket }]
+    const sampleUpTo = ([highest = lowest]: readonly ScannedKey[]): void => {
+      const lower = { key: randomKeyBetween(lowest.key, highest.key), isIncluded: true }
+      page(command, { lower, limit: SAMPLE_KEY_COUNT }, (found) => pick(found.length > 0 ? found : keys), buckets)
+    }
+    page(command, { reverse: true, limit: 1 }, sampleUpTo, buckets)
   }
-  const sample = (cursor: string | undefined): void => {
-    page(command, { order: 'bytes', limit: SAMPLE_KEY_COUNT, cursor }, (first, next) => {
-      const [lowest] = first
-      if (next === undefined) return pick(first)
-      if (lowest === undefined) return sample(next)
-      page(command, { order: 'bytes', reverse: true, limit: 1 }, ([highest = lowest]) => {
-        page(
-          command,
-          {
-            order: 'bytes',
-            lower: { key: randomKeyBetween(lowest.key, highest.key), isIncluded: true },
-            limit: SAMPLE_KEY_COUNT
-          },
-          (keys) => {
-            pick(keys.length > 0 ? keys : first)
-          }
-        )
-      })
-    })
-  }
-  sample(undefined)
+  sample([])
 }
 
 /**
