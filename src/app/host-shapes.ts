@@ -73,7 +73,9 @@ export function callNode(
       const { prefix, lower, upper } = call.request
       const request = { ...call.request, prefix: prefixOf(prefix), lower: boundOf(lower), upper: boundOf(upper) }
       api.store.scan(request, options, (found) => {
-        if (found.kind === 'page')
+        if (found.kind === 'page' && request.countsOnly)
+          callback({ entries: [], keyCount: found.keys.length, cursor: found.cursor } satisfies Host.Page)
+        else if (found.kind === 'page')
           callback({ entries: found.keys.map(entryOf), cursor: found.cursor } satisfies Host.Page)
         else if (found.detail.code !== 'value_lost') fail(found.detail)
         else

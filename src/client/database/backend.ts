@@ -120,6 +120,8 @@ export interface ScanRequest {
   /** The maximum number of keys in the page, 1 to 10,000. */
   readonly limit: number
   readonly cursor?: string | undefined
+  /** Whether the page should have `keyCount` instead of entries. */
+  readonly countsOnly?: true
 }
 
 export interface StoredEntry {
@@ -135,6 +137,7 @@ export interface StoredEntry {
 /** One page of a scan's results, which may be empty. Only a missing cursor marks the end. */
 export interface Page {
   readonly entries: readonly StoredEntry[]
+  readonly keyCount?: number
   readonly cursor: string | undefined
   /** The error message if the next key's value is lost. The page is then empty, and `cursor` skips that key. */
   readonly lost?: string

@@ -31,7 +31,7 @@ import { BYTES, decodeTextKey, jsonEncoding, TEXT } from './encodings.ts'
 import type { Schema } from './encodings.ts'
 import { closedError, GoKeyDbError, isTemporary, throwToCaller, unchangedError } from './errors.ts'
 import { BackendHandle } from './backend-handle.ts'
-import { decodeListed, decodeListedKey, PAGE, PAGE_LIMIT_MAX, readRange, undecoded } from './listing.ts'
+import { countKeys, decodeListed, decodeListedKey, PAGE, PAGE_LIMIT_MAX, readRange, undecoded } from './listing.ts'
 import { createLease, type Lease } from './group-lease.ts'
 import { acquire, checkTtl, lostError } from './lock.ts'
 import type { Lock, LockOptions } from './lock.ts'
@@ -478,9 +478,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * values that this view cannot decode, which go to `onInvalid`.
    */
   list(options?: ListOptions): AsyncGenerator<Entry<Value, Key>, void> {
-    const decode = (stored: StoredEntry): Promise<Entry<Value, Key> | undefined> =>
-      decodeListed(this.#view, stored, options)
-    return readRange(this.#view, options, { withValues: true, decode })
+    const view = this.#view
+    return readRange(view, options, { withValues: true, decode: (stored) => decodeListed(view, stored, options) })
   }
 
   /**
@@ -524,11 +523,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       const checked = parseRequestOptions(given)
       if (!('prefix' in given) && this.#view.prefix === '')
         return await handle.request(checked, 'unchanged', () => handle.backend.count(database, checked))
-      let count = 0
       const prefix = 'prefix' in given ? checkKey('options.prefix', given.prefix) : ''
-      const listing = { withValues: false, decode: undecoded, isInCall: true }
-      for await (const _ of readRange(this.#view, { ...given, prefix, order: 'any' }, listing)) count++
-      return count
+      return await countKeys(this.#view, addPrefix(this.#view, 'options.prefix', prefix, checkPrefix), checked)
     })
   }
 

@@ -9,11 +9,11 @@ import {
   invalidArgument,
   parseRequestOptions
 } from './arguments.ts'
-import type { Bound, StoredEntry } from './backend.ts'
+import type { Bound, RequestOptions, StoredEntry } from './backend.ts'
 import { compareBytes } from './bytes.ts'
 import type { Bytes } from './bytes.ts'
 import { GoKeyDbError } from './errors.ts'
-import type { MaybePromise } from './maybe-promise.ts'
+import { andThen, type MaybePromise } from './maybe-promise.ts'
 import type { Entry, ListOptions } from './types.ts'
 import { addPrefix, reportInvalid, tryDecode, tryKey } from './view.ts'
 import type { Scope, View } from './view.ts'
@@ -92,6 +92,21 @@ export async function* readRange<Item>(
     }
 }
 
+/** Counts the stored keys with a prefix, without fetching them. The timeout holds for each page. */
+export async function countKeys(view: Scope, prefix: Bytes, options: RequestOptions): Promise<number> {
+  const { handle, database } = view
+  const request = { database, prefix, reverse: false, order: 'any', withValues: false, countsOnly: true } as const
+  let count = 0
+  let cursor: string | undefined
+  do {
+    const next = { ...request, limit: PAGE_LIMIT_MAX, cursor }
+    const page = await handle.request(options, 'unchanged', () => handle.backend.scan(next, options))
+    count += page.keyCount ?? page.entries.length
+    cursor = page.cursor
+  } while (cursor !== undefined)
+  return count
+}
+
 /** Decodes a listed key. Without `onInvalid`, one that is not the text that the view needs is an error. */
 export function decodeListedKey<Key>(
   view: View<unknown, Key>,
@@ -108,16 +123,17 @@ export function decodeListedKey<Key>(
 export const undecoded = (stored: StoredEntry): StoredEntry => stored
 
 /** Decodes a listed entry. @returns undefined after reporting a value that the view cannot decode */
-export async function decodeListed<Value, Key>(
+export function decodeListed<Value, Key>(
   view: View<Value, Key>,
   { key: stored, value = '', revision, expiresAtMs: expiresAt }: StoredEntry,
   { onInvalid = reportInvalid }: ListOptions = {}
-): Promise<Entry<Value, Key> | undefined> {
+): MaybePromise<Entry<Value, Key> | undefined> {
   const [key, keyError] = tryKey(view, stored)
-  const decoded = keyError ?? (await tryDecode(view, value, stored))
-  if (!(decoded instanceof GoKeyDbError)) return { key, value: decoded.value, revision, expiresAt }
-  onInvalid(decoded, key as Bytes)
-  return undefined
+  return andThen(keyError ?? tryDecode(view, value, stored), (decoded) => {
+    if (!(decoded instanceof GoKeyDbError)) return { key, value: decoded.value, revision, expiresAt }
+    onInvalid(decoded, key as Bytes)
+    return undefined
+  })
 }
 
 function parseBound(

@@ -5,6 +5,7 @@ import type { Bytes } from './bytes.ts'
 import type { Encoding } from './encodings.ts'
 import { GoKeyDbError, unchangedError } from './errors.ts'
 import type { BackendHandle } from './backend-handle.ts'
+import type { MaybePromise } from './maybe-promise.ts'
 import type { CollectionType, Entry, FenceOptions } from './types.ts'
 
 /** One database of one client. */
@@ -54,18 +55,23 @@ export const reportInvalid = (error: GoKeyDbError): void =>
   // oxlint-disable-next-line no-console -- a skipped value must not be silent
   console.error('gokeydb: a listing has skipped a value:', error)
 
-/** Decodes a value. @returns the error if the view cannot */
-export async function tryDecode<Value>(
+/** Decodes a value, synchronously unless the schema is asynchronous. @returns the error if the view cannot */
+export function tryDecode<Value>(
   { encoding }: View<Value, unknown>,
   stored: Bytes,
   key: Bytes
-): Promise<{ readonly value: Value } | GoKeyDbError> {
+): MaybePromise<{ readonly value: Value } | GoKeyDbError> {
   try {
-    return { value: await encoding.decode(stored, key) }
+    const value = encoding.decode(stored, key)
+    return value instanceof Promise ? value.then((done) => ({ value: done }), keepInvalid) : { value }
   } catch (error) {
-    if (error instanceof GoKeyDbError && error.code === 'invalid_value') return error
-    throw error
+    return keepInvalid(error)
   }
+}
+
+function keepInvalid(error: unknown): GoKeyDbError {
+  if (error instanceof GoKeyDbError && error.code === 'invalid_value') return error
+  throw error
 }
 
 /** @throws {GoKeyDbError} `wrong_type` for a collection; `invalid_value` if the view cannot decode the entry */

@@ -117,6 +117,7 @@ export class HttpBackend implements Backend {
       ['reverse', Number(request.reverse)],
       ['values', Number(request.withValues)],
       ['order', request.order],
+      ['match', request.countsOnly && '[]'], // no key matches, and the response says how many were examined
       ['consistency', options.consistency],
       ['limit', request.limit],
       ['cursor', request.cursor]
@@ -133,6 +134,7 @@ export class HttpBackend implements Backend {
     const cursor = page?.['cursor']
     return {
       entries: readObjects(page, 'keys').map(parseEntry),
+      ...(request.countsOnly && { keyCount: readNumber(page, 'scanned') }),
       cursor: typeof cursor === 'string' ? cursor : undefined
     }
   }
