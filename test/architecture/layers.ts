@@ -43,6 +43,7 @@ const LIBP2P = [
   '@libp2p/yamux',
   '@multiformats/multiaddr',
   'multiformats',
+  'uint8arraylist',
   'it-pipe'
 ]
 

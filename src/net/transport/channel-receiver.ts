@@ -1,4 +1,4 @@
-import { messageOf } from '../../base/index.ts'
+import { messageOf, viewOf } from '../../base/index.ts'
 import type { Logger } from '../../base/index.ts'
 import type { Stream } from '@libp2p/interface'
 import type { ChannelName } from '../../ports/index.ts'
@@ -28,8 +28,15 @@ const FIRST_ALLOCATION_BYTES = 1280 * 1024
  */
 const UNPOOLED_FRAME_BYTES_MIN = 64
 
-const copyFrame = (frame: Uint8Array): Buffer =>
-  frame.length < UNPOOLED_FRAME_BYTES_MIN ? Buffer.from(frame) : copyUnpooled(frame)
+/** A frame that arrived alone shares its memory only with the headers of the layers below: 34 bytes without a relay. */
+const SLACK_BYTES = 64
+
+/** Returns the frame in memory that holds little else, because the node may keep it for long. */
+function detach(frame: Uint8Array): Buffer {
+  const { buffer, length } = frame
+  if (buffer.byteLength <= length + SLACK_BYTES) return viewOf(buffer, frame.byteOffset, length)
+  return length < UNPOOLED_FRAME_BYTES_MIN ? Buffer.from(frame) : copyUnpooled(frame)
+}
 
 /**
  * The buffer space that is still free for long frames from non-members, out of `NON_MEMBER_FRAME_BYTES_MAX`. One object
@@ -98,7 +105,7 @@ export class ChannelReceiver {
       const { counters } = this.#host
       counters.framesReceived++
       counters.bytesReceived += payload.length
-      this.#host.receive(channel, isView ? copyFrame(payload) : payload)
+      this.#host.receive(channel, isView ? detach(payload) : payload)
     }
     stream.addEventListener('close', () => {
       release()

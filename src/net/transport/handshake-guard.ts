@@ -92,7 +92,8 @@ class GuardedConnection extends WrappedConnection {
         const size = this.#sizeAt(chunk, at)
         if (at + size <= chunk.length) {
           const end = this.#findEndOfCompleteMessages(chunk, at + size)
-          this.#passComplete(end - at === chunk.length ? chunk : chunk.subarray(at, end))
+          // Not a `Buffer`: noise and yamux make ten views of each message, which then take half as long.
+          this.#passComplete(new Uint8Array(chunk.buffer, chunk.byteOffset + at, end - at))
           at = end
           continue
         }

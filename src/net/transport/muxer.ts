@@ -108,12 +108,6 @@ class MuxedConnection extends WrappedConnection {
   constructor(inner: MessageStream, factory: StreamMuxerFactory) {
     super(inner)
     this.muxer = factory.createStreamMuxer(this)
-    inner.addEventListener('idle', () => {
-      if (!this.writableNeedsDrain) return
-      this.#framesWhileFull = 0
-      this.safeDispatchEvent('drain')
-      this.#requestFlush()
-    })
     this.addEventListener('close', () => {
       clearTimeout(this.#goodbyeTimer)
     })
@@ -134,7 +128,15 @@ class MuxedConnection extends WrappedConnection {
 
   sendData(data: Parameters<MessageStream['send']>[0]): SendResult {
     this.inner.send(data)
-    return { sentBytes: data.byteLength, canSendMore: this.inner.writeBufferLength === 0 }
+    const canSendMore = this.inner.writeBufferLength === 0
+    if (!canSendMore) this.inner.addEventListener('idle', this.#drain, { once: true }) // it fires after every send
+    return { sentBytes: data.byteLength, canSendMore }
+  }
+
+  readonly #drain = (): void => {
+    this.#framesWhileFull = 0
+    this.safeDispatchEvent('drain')
+    this.#requestFlush()
   }
 
   #requestFlush(): void {

@@ -1,6 +1,7 @@
 import { assert, Backoff, exponentialDelays, concatBytes, messageOf } from '../../base/index.ts'
 import type { Bytes, Logger } from '../../base/index.ts'
 import type { Connection, Stream } from '@libp2p/interface'
+import { Uint8ArrayList } from 'uint8arraylist'
 import { FRAME_LENGTH_BYTES } from '../../ports/index.ts'
 import { isFull } from './backpressure.ts'
 import type { ChannelRules } from './channel-table.ts'
@@ -9,6 +10,12 @@ import { toError } from './errors.ts'
 import { FrameQueue } from './frame-queue.ts'
 import type { TransportLimits } from './options.ts'
 import type { Priority, WriteScheduler, Writer } from './write-scheduler.ts'
+
+/**
+ * A chunk of up to this many parts is sent without a copy. That covers one frame with a large value. With more parts,
+ * a copy costs less than calling the cipher for each.
+ */
+const UNCOPIED_PARTS_MAX = 4
 
 /** What a channel needs from its owner, the `PeerLink` to its peer. */
 export interface ChannelHost {
@@ -93,6 +100,7 @@ export class OutboundChannel implements Writer {
     if (stream === undefined || this.#queue.count === 0) return 0
     if (isFull(stream)) {
       this.#drainTimer ??= this.#awaitDrain(stream)
+      stream.addEventListener('idle', this.#requestWrite, { once: true }) // it fires after nearly every send
       return 0
     }
     clearTimeout(this.#drainTimer)
@@ -100,7 +108,7 @@ export class OutboundChannel implements Writer {
     try {
       const before = this.#queue.count
       const chunk = this.#queue.take(bytesMax)
-      stream.send(concatBytes(chunk))
+      stream.send(chunk.parts.length > UNCOPIED_PARTS_MAX ? concatBytes(chunk) : new Uint8ArrayList(...chunk.parts))
       this.#host.counters.bytesSent += chunk.length
       this.#host.counters.framesSent += before - this.#queue.count
       return chunk.length
@@ -156,17 +164,15 @@ export class OutboundChannel implements Writer {
     else this.#host.writeScheduler.request(this)
   }
 
+  readonly #requestWrite = (): void => {
+    this.#host.writeScheduler.request(this)
+  }
+
   #attach(stream: Stream): void {
     stream.addEventListener('message', () => {
       stream.abort(new Error('nothing may be sent back on this stream'))
     })
-    stream.addEventListener('drain', () => {
-      this.#host.writeScheduler.request(this)
-    })
-    stream.addEventListener('idle', () => {
-      // `idle` fires after nearly every send, so schedule a write only if frames are waiting.
-      if (this.#queue.count > 0) this.#host.writeScheduler.request(this)
-    })
+    stream.addEventListener('drain', this.#requestWrite)
     stream.addEventListener('close', () => {
       this.#detach(stream)
     })

@@ -31,11 +31,11 @@ export function encodeHeader({ type, flags, streamId, length }: Header): Buffer 
   return bytes
 }
 
-const decodeHeader = (bytes: Buffer): Header => ({
-  type: bytes[1]!,
-  flags: bytes.readUInt16BE(2),
-  streamId: bytes.readUInt32BE(4),
-  length: bytes.readUInt32BE(8)
+const decodeHeader = (bytes: DataView): Header => ({
+  type: bytes.getUint8(1),
+  flags: bytes.getUint16(2),
+  streamId: bytes.getUint32(4),
+  length: bytes.getUint32(8)
 })
 
 /** For each frame, `begin` is called, then `data` for each chunk of its content, and then `end`. */
@@ -55,7 +55,7 @@ export interface FrameListener {
  */
 export class FrameParser {
   readonly #listener: FrameListener
-  readonly #headerBuffer = Buffer.alloc(HEADER_BYTES)
+  readonly #headerBuffer = new DataView(new ArrayBuffer(HEADER_BYTES))
   #headerBytes = 0
   /** The header of the current frame, once it is complete. */
   #header: Header | undefined
@@ -74,7 +74,7 @@ export class FrameParser {
       const start = at
       if (this.#header === undefined) {
         while (this.#headerBytes < HEADER_BYTES && at < chunk.length)
-          this.#headerBuffer[this.#headerBytes++] = chunk[at++]!
+          this.#headerBuffer.setUint8(this.#headerBytes++, chunk[at++]!)
         if (this.#headerBytes < HEADER_BYTES) return
         this.#header = this.#takeHeader()
         this.#listener.begin(this.#header)
@@ -97,7 +97,7 @@ export class FrameParser {
     const bytes = this.#headerBuffer
     const header = decodeHeader(bytes)
     const isAboutConnection = header.type === TYPE.ping || header.type === TYPE.goAway
-    if (bytes[0] !== 0 || header.type > TYPE.goAway || isAboutConnection !== (header.streamId === 0))
+    if (bytes.getUint8(0) !== 0 || header.type > TYPE.goAway || isAboutConnection !== (header.streamId === 0))
       throw new Error('an invalid yamux header')
     this.#headerBytes = 0
     this.#missingBytes = header.type === TYPE.data ? header.length : 0

@@ -1,5 +1,5 @@
 import { setImmediate as nextPass } from 'node:timers/promises'
-import type { Logger, Stream } from '@libp2p/interface'
+import type { Logger, Stream, StreamMessageEvent } from '@libp2p/interface'
 import { AbstractMessageStream } from '@libp2p/utils'
 import type { SendResult } from '@libp2p/utils'
 import { yamux } from '@libp2p/yamux'
@@ -178,13 +178,32 @@ suite('the layers around noise and yamux', ({ test, afterEach }) => {
       const read: string[] = []
       const guarded = await new HandshakeGuard().protect(connection)
       guarded.addEventListener('message', (event) => {
-        read.push(String(event.data.subarray()))
+        read.push(String(Buffer.from(event.data.subarray())))
       })
       for (let at = 0; at < all.length; at += size) connection.onData(all.subarray(at, at + size))
       expect.equal(read, size === all.length ? [...units.slice(0, 3), units.slice(3).join('')] : units)
       connection.onData(Buffer.of(0, 15))
       expect.is(connection.status, 'aborted', 'a message is too short for a tag')
     }
+  })
+
+  test('each listener gets the bytes that arrive while it listens, and none are lost between two', async () => {
+    const connection = new RecordingConnection()
+    const guarded = await new HandshakeGuard().protect(connection)
+    const read: string[] = []
+    const [first, second] = ['first', 'second'].map((name) => ({ data }: StreamMessageEvent) => {
+      read.push(`${name} ${data.byteLength}`)
+    })
+    guarded.addEventListener('message', first!)
+    connection.onData(Buffer.from('\x13/multistream/1.0.0\n'))
+    guarded.addEventListener('message', second!)
+    connection.onData(Buffer.from('\x01a'))
+    guarded.removeEventListener('message', first)
+    guarded.removeEventListener('message', second)
+    connection.onData(Buffer.from('\x02ab'))
+    guarded.addEventListener('message', first!)
+    connection.onData(Buffer.from('\x03abc'))
+    expect.equal(read, ['first 20', 'first 2', 'second 2', 'first 7'])
   })
 
   test('frames are recognised across chunks, and a long one is rejected only if it carries data', () => {
