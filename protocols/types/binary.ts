@@ -1,4 +1,4 @@
-import { isUtf8 } from 'node:buffer'
+import { Buffer, isUtf8 } from 'node:buffer'
 import { assert, AssertionError } from './assert.ts'
 import type { Bytes } from './bytes.ts'
 import { viewOf } from './views.ts'
@@ -124,6 +124,25 @@ export class Writer {
     }
   }
 
+  /**
+   * Writes the tag and the length of a length-delimited field, and claims the next `claimedSize` bytes.
+   * @returns their position in the buffer, which may be a new one
+   */
+  #delimit(field: number, size: number, claimedSize = size): number {
+    const at = this.#length
+    // Most fields have a tag and a length of one byte each, and need only one check of the capacity.
+    if (field >= 1 && field < 16 && (size & 0x7f) === size && at + 2 + claimedSize <= this.#buffer.length) {
+      this.#buffer[at] = (field << 3) | WIRE_BYTES
+      this.#buffer[at + 1] = size
+      this.#length = at + 2
+    } else {
+      this.#tag(field, WIRE_BYTES)
+      this.varint(size).#reserve(claimedSize)
+    }
+    this.#length += claimedSize
+    return this.#length - claimedSize
+  }
+
   raw(bytes: Uint8Array): this {
     this.#reserve(bytes.length)
     this.#buffer.set(bytes, this.#length)
@@ -153,33 +172,28 @@ export class Writer {
   }
 
   bytes(field: number, value: Uint8Array): this {
-    this.#tag(field, WIRE_BYTES)
-    this.varint(value.length)
-    if (this.#referencedBytesMin === undefined || value.length < this.#referencedBytesMin) return this.raw(value)
-    this.#references ??= []
-    this.#references.push({ at: this.#length, value })
-    this.#referencedBytes += value.length
+    const isCopied = this.#referencedBytesMin === undefined || value.length < this.#referencedBytesMin
+    const at = this.#delimit(field, value.length, isCopied ? value.length : 0)
+    if (isCopied) this.#buffer.set(value, at)
+    else {
+      this.#references ??= []
+      this.#references.push({ at, value })
+      this.#referencedBytes += value.length
+    }
     return this
   }
 
   /** A length-delimited field of UTF-8; an unpaired surrogate becomes U+FFFD. */
   string(field: number, value: string): this {
-    this.#tag(field, WIRE_BYTES)
-    const size = Buffer.byteLength(value)
-    this.varint(size)
-    this.#reserve(size)
-    this.#buffer.write(value, this.#length, 'utf8')
-    this.#length += size
+    const at = this.#delimit(field, Buffer.byteLength(value))
+    this.#buffer.write(value, at, 'utf8')
     return this
   }
 
   /** Writes a length-delimited bytes field from a Latin-1 string (one character per byte). */
   latin1(field: number, value: string): this {
-    this.#tag(field, WIRE_BYTES)
-    this.varint(value.length)
-    this.#reserve(value.length)
-    writeLatin1(this.#buffer, value, this.#length)
-    this.#length += value.length
+    const at = this.#delimit(field, value.length)
+    writeLatin1(this.#buffer, value, at)
     return this
   }
 
@@ -198,12 +212,8 @@ export class Writer {
    * message
    */
   begin(field: number, sizeGuess = 0): number {
-    this.#tag(field, WIRE_BYTES)
     const lengthSize = varintSizeBytes(sizeGuess)
-    this.#reserve(lengthSize)
-    const begun = this.#length * 8 + lengthSize - 1
-    this.#length += lengthSize
-    return begun
+    return (this.#delimit(field, Math.floor(sizeGuess), 0) - lengthSize) * 8 + lengthSize - 1
   }
 
   /** Ends the sub-message for which `begin` returned this number. */
@@ -231,7 +241,11 @@ export class Writer {
   /** Returns the written bytes as a view of the writer's buffer, so nothing may be written afterwards. */
   finish(): Buffer {
     assert(this.#references === undefined, 'a writer that refers to values ends with finishParts')
-    return this.#buffer.subarray(0, this.#length)
+    return this.#view(this.#length)
+  }
+
+  #view(length: number): Buffer {
+    return viewOf(this.#buffer.buffer, this.#buffer.byteOffset, length)
   }
 
   /**
@@ -240,7 +254,7 @@ export class Writer {
    * @param length an earlier value of `length`, taken between two top-level fields, to leave out all later fields
    */
   finishParts(length = this.length): Bytes {
-    if (this.#references === undefined) return this.#buffer.subarray(0, length)
+    if (this.#references === undefined) return this.#view(length)
     const parts: Uint8Array[] = []
     let start = 0
     let end = length
