@@ -8,14 +8,21 @@ const POLYNOMIAL = 0xedb88320
 const X_TO_THE_8 = 1 << 23
 const timesX = (remainder: number): number => (remainder >>> 1) ^ (-(remainder & 1) & POLYNOMIAL)
 
+/** Up to this many bytes, such as a key, a loop over `REMAINDERS` is faster than a call of node:zlib. */
+const LOOPED_SIZE_MAX = 32
+const REMAINDERS = Int32Array.from({ length: 256 }, (_, byte) => times(byte, X_TO_THE_8))
+
 /**
  * CRC-32 (ISO-HDLC, as in zlib and gzip) of `bytes[start … end)`, an unsigned 32-bit integer. It detects every
  * single-bit error and every burst error of up to 32 bits, but not deliberate changes.
  * @param before the CRC of earlier bytes, so that the CRC of two buffers can be computed without concatenating them
  */
 export function crc32(bytes: Uint8Array, before = 0, start = 0, end = bytes.length): number {
-  if (end <= start) return before // for an empty `ArrayBuffer`, node:zlib returns 0
-  return nativeCrc32(end - start === bytes.length ? bytes : bytes.subarray(start, end), before)
+  if (end - start > LOOPED_SIZE_MAX)
+    return nativeCrc32(end - start === bytes.length ? bytes : bytes.subarray(start, end), before)
+  let crc = ~before
+  for (let at = start; at < end && at < bytes.length; at++) crc = (crc >>> 8) ^ REMAINDERS[(crc ^ bytes[at]!) & 0xff]!
+  return ~crc >>> 0
 }
 
 const partCrcs = new WeakMap<Uint8Array, number>()
