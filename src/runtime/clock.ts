@@ -1,4 +1,5 @@
 import { uptime } from 'node:os'
+import { performance } from 'node:perf_hooks'
 
 /** The system's clocks, each in ms since an arbitrary start. */
 export interface ClockSources {

@@ -7,7 +7,7 @@ import type { CompletedRequest, MeteredRequest, RequestMeter } from './request-m
  */
 export class DeferredResponseQueue {
   /**
-   * When the first input of the current turn arrived. The latency of all requests of that turn is
+   * When the first request of the current turn arrived. The latency of all requests of that turn is
    * measured from this time.
    */
   arrivedMs = 0
