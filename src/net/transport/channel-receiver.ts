@@ -99,13 +99,13 @@ export class ChannelReceiver {
       },
       FIRST_ALLOCATION_BYTES
     )
-    const onFrame = (payload: Uint8Array, isView: boolean): void => {
+    const onFrame = (payload: Uint8Array): void => {
       if (takenBytes > 0) release()
       if (this.#streams.get(channel) !== stream) return
       const { counters } = this.#host
       counters.framesReceived++
       counters.bytesReceived += payload.length
-      this.#host.receive(channel, isView ? detach(payload) : payload)
+      this.#host.receive(channel, detach(payload))
     }
     stream.addEventListener('close', () => {
       release()

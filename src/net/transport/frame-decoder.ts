@@ -10,11 +10,8 @@ const FIRST_ALLOCATION_BYTES = 64 * 1024
 /** Bytes as a stream delivers them: one chunk, or a list of chunks. */
 export type Chunks = Uint8Array | Iterable<Uint8Array>
 
-/**
- * Receives one decoded frame.
- * @param isView whether `payload` shares its memory with the received chunk. Otherwise it has memory of its own
- */
-type OnFrame = (payload: Uint8Array, isView: boolean) => void
+/** Receives one decoded frame, which may share its memory with the received chunk. */
+type OnFrame = (payload: Uint8Array) => void
 
 /**
  * Copies bytes into an unpooled buffer. A buffer from Node's pool would keep 8 KiB alive for as long as it is used, for
@@ -93,7 +90,7 @@ export class FrameDecoder {
         const payload = chunk.subarray(at, at + this.#length)
         at += this.#length
         this.#lengthBytes = 0
-        onFrame(payload, true)
+        onFrame(payload)
       } else {
         const bytes = chunk.subarray(at, at + this.#length - this.#gatheredBytes)
         at += bytes.length
@@ -106,13 +103,13 @@ export class FrameDecoder {
         this.#gathered = undefined
         this.#gatheredBytes = 0
         this.#lengthBytes = 0
-        if (payload !== undefined) onFrame(payload, false)
+        if (payload !== undefined) onFrame(payload)
       }
     }
     // Deliver an empty frame whose length prefix ends exactly at the end of the chunk.
     if (this.#lengthBytes === FRAME_LENGTH_BYTES && this.#length === 0) {
       this.#lengthBytes = 0
-      onFrame(chunk.subarray(chunk.length), true)
+      onFrame(chunk.subarray(chunk.length))
     }
   }
 

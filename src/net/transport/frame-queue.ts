@@ -1,4 +1,4 @@
-import { assert, concatBytes } from '../../base/index.ts'
+import { concatBytes } from '../../base/index.ts'
 import type { ByteParts, Bytes } from '../../base/index.ts'
 import { FRAME_LENGTH_BYTES } from '../../ports/index.ts'
 
@@ -75,41 +75,21 @@ export class FrameQueue {
    * at most `bytesMax` bytes, and `bytesMax` must be greater than 4.
    */
   take(bytesMax: number): ByteParts {
-    const size = this.#measure(bytesMax)
     const parts: Uint8Array[] = []
-    let at = 0
-    while (at < size) {
-      const frame = this.#frames[this.#head]
-      assert(frame !== undefined, 'a measured frame is there')
-      if (this.#headTaken === 0) {
-        const { length } = frame
-        parts.push(Uint8Array.of(length >>> 24, length >>> 16, length >>> 8, length))
-        at += FRAME_LENGTH_BYTES
-        this.#headTaken = FRAME_LENGTH_BYTES
-      }
-      const from = this.#headTaken - FRAME_LENGTH_BYTES
-      const count = Math.min(frame.length - from, size - at)
-      addRange(parts, frame, from, from + count)
-      at += count
-      this.#headTaken += count
-      if (this.#headTaken === FRAME_LENGTH_BYTES + frame.length) this.#advance()
+    let size = 0
+    for (let frame = this.#frames[this.#head]; frame !== undefined; frame = this.#frames[this.#head]) {
+      const { length } = frame
+      const start = this.#headTaken
+      const rest = FRAME_LENGTH_BYTES + length - start
+      if (size > 0 && size + rest > bytesMax) break
+      if (start === 0) parts.push(Uint8Array.of(length >>> 24, length >>> 16, length >>> 8, length))
+      this.#headTaken += Math.min(rest, bytesMax)
+      addRange(parts, frame, Math.max(0, start - FRAME_LENGTH_BYTES), this.#headTaken - FRAME_LENGTH_BYTES)
+      size += this.#headTaken - start
+      if (rest <= bytesMax) this.#advance()
     }
     this.#bytes -= size
     return { parts, length: size }
-  }
-
-  #measure(bytesMax: number): number {
-    let size = 0
-    let taken = this.#headTaken
-    for (let index = this.#head; index < this.#frames.length; index++) {
-      const frame = this.#frames[index]
-      assert(frame !== undefined, 'only taken frames leave holes')
-      const rest = FRAME_LENGTH_BYTES + frame.length - taken
-      if (size + rest > bytesMax) return size === 0 ? bytesMax : size
-      size += rest
-      taken = 0
-    }
-    return size
   }
 
   #advance(): void {
