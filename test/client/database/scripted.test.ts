@@ -144,13 +144,15 @@ suite('a watch', ({ test }) => {
 })
 
 suite('a transaction', ({ test }) => {
+  const conflictOnChecks: Backend['transact'] = ({ checks }) =>
+    Promise.resolve(
+      checks.length === 0
+        ? { kind: 'committed', revision: 1, results: [{ value: 'a', revision: 1 }] }
+        : { kind: 'conflict', check: 0, revision: 0 }
+    )
+
   test('that always conflicts ends with an error that names its keys', async () => {
-    const db = scripted({
-      run: ({ isReadOnly }) =>
-        Promise.resolve(
-          isReadOnly ? { kind: 'committed', replies: [1, 'a'] } : { kind: 'conflict', check: 0, revision: 2 }
-        )
-    })
+    const db = scripted({ transact: conflictOnChecks })
     const failed = db.transaction(async (tx) => tx.set('k', `${await tx.get('k')}!`), { timeout: 1 })
     await rejects(failed, 'contended', /\("k"\) were changed during each of \d+ attempts/)
   })
@@ -159,6 +161,7 @@ suite('a transaction', ({ test }) => {
     test(`whose lock is lost does not run again, if its reads are ${isStale ? 'stale' : 'current'}`, async () => {
       let [attempts, revision] = [0, 1]
       const db = scripted({
+        transact: conflictOnChecks,
         run: ({ checks }) =>
           Promise.resolve(
             checks.length === 0

@@ -21,6 +21,30 @@ export const TRANSACTION_CASES: Readonly<Record<string, (db: Database) => Promis
     equal((await db.getEntry('tx:index'))?.revision, (await db.getEntry('tx:account'))?.revision)
   },
 
+  async 'sets and deletes alike, whether or not the commit has other commands'(db) {
+    for (const hasCommand of [false, true]) {
+      const view = db.prefix(`alike:${hasCommand}:`)
+      await Promise.all(['replaced', 'deleted', 'read'].map((key) => view.hash(key).set('f', 'old')))
+      await view.setMany(Object.entries({ kept: 'old', dropped: 'old', past: 'old' }), { ttl: 600_000 })
+      let attempts = 0
+      await view.transaction(async (tx) => {
+        await rejects(tx.get('read'), 'wrong_type', /GET/)
+        if (++attempts === 1) await view.hash('read').set('f', 'new')
+        for (const key of ['replaced', 'dropped', 'twice', 'undone']) tx.set(key, 'first')
+        for (const key of ['deleted', 'twice', 'undone', 'missing']) tx.delete(key)
+        tx.set('twice', 'second', { ttl: 600_000 })
+        tx.set('kept', 'new', { ttl: 'keep' })
+        tx.set('past', 'new', { expiresAt: Date.UTC(2000) })
+        if (hasCommand) tx.persist('missing')
+      })
+      const found = (await take(view.list())).map(
+        ({ key, value, expiresAt }) => `${key} ${value} ${Boolean(expiresAt)}`
+      )
+      equal(found, ['dropped first false', 'kept new true', 'replaced first false', 'twice second true'])
+      equal([attempts, await view.has('deleted')], [2, false])
+    }
+  },
+
   async 'undoes a transaction if a write fails, or its callback throws'(db) {
     await db.set('undo:text', 'a')
     const Never = v.pipeAsync(

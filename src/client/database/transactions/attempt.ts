@@ -1,16 +1,20 @@
 import { invalidArgument } from '../arguments.ts'
-import type { Command, Program, ProgramResponse, RawReply, RequestOptions } from '../backend.ts'
+import type { Command, Operation, Program, ProgramResponse, RawReply, RequestOptions } from '../backend.ts'
 import { identityOf, quoteKey } from '../bytes.ts'
 import type { Bytes } from '../bytes.ts'
 import { commandError } from '../commands.ts'
 import { GoKeyDbError, isTemporary, withCallerStack } from '../errors.ts'
 import { resolveAll } from '../maybe-promise.ts'
 import type { MaybePromise } from '../maybe-promise.ts'
+import { programLength } from '../program-limits.ts'
+import { readKey } from '../single-keys.ts'
 import { checkScope, rejectLostFence } from '../view.ts'
 import type { Scope } from '../view.ts'
 
 /** The maximum number of distinct reads of a transaction, and also of its writes. */
 const OPERATION_COUNT_MAX = 10_000
+/** A commit with more checks and writes, or more bytes, is always a program, so that it has a program's limits. */
+const PLAIN_MAX = { count: 64, length: 1024 * 1024 } as const
 
 /** A command that reads only the key in its first argument. */
 export type ReadCommand = readonly [name: string, key: Bytes, ...Bytes[]]
@@ -18,6 +22,8 @@ export type ReadCommand = readonly [name: string, key: Bytes, ...Bytes[]]
 export interface Write {
   readonly key: Bytes
   readonly commands: MaybePromise<readonly Command[]>
+  /** The same write as an operation, which is cheaper for the store. It must be unable to fail. */
+  readonly operation?: MaybePromise<Operation>
   /** Converts an error reply. Default: `commandError`. */
   readonly toError?: typeof commandError
   /** Gets the reply of the last command, or undefined if it was lost. */
@@ -102,14 +108,17 @@ export class Attempt {
     }
   }
 
-  /** Reads the stored state, without the buffered writes, and adds the key to the read set. Reads are repeatable. */
-  async read(command: ReadCommand): Promise<RawReply> {
+  /**
+   * Reads the stored state, without the buffered writes, and adds the key to the read set. Reads are repeatable.
+   * @param isGet whether the command is a `GET` of a valid key, which needs no program
+   */
+  async read(command: ReadCommand, isGet = false): Promise<RawReply> {
     const name = identityOfCommand(command)
     if (!this.#reads.has(name)) {
       checkCount('reads', this.#reads.size)
       const prefetched = this.#snapshot.get(name)
       this.#hasLeftSnapshot ||= prefetched === undefined
-      this.#reads.set(name, { command, result: prefetched ? Promise.resolve(prefetched) : this.#fetch(command) })
+      this.#reads.set(name, { command, result: prefetched ? Promise.resolve(prefetched) : this.#fetch(command, isGet) })
     }
     const { revision, reply } = await this.#reads.get(name)!.result.catch((error: unknown) => {
       this.#reads.delete(name)
@@ -177,7 +186,15 @@ export class Attempt {
     const encoded = await resolveAll(this.#writes.map(({ commands }) => commands))
     const commands = encoded.flat()
     const checks = [...fences, ...this.#checks.values()]
-    const response = await handle.run({ database, checks, commands, isReadOnly: !this.hasWrites }, this.#options)
+    const program = { database, checks, commands, isReadOnly: !this.hasWrites }
+    const plain = this.#writes.flatMap(({ operation }) => operation ?? [])
+    const isSmall = checks.length + plain.length <= PLAIN_MAX.count && programLength(program) <= PLAIN_MAX.length
+    if (this.hasWrites && plain.length === this.#writes.length && isSmall) {
+      const done = await handle.transact({ database, checks, operations: await resolveAll(plain) }, this.#options)
+      rejectLostFence(fences, done)
+      return done.kind === 'committed'
+    }
+    const response = await handle.run(program, this.#options)
     rejectLostFence(fences, response)
     if (response.kind === 'conflict') return false
     if (response.kind === 'committed') {
@@ -194,8 +211,13 @@ export class Attempt {
     throw toError(commands[response.command]!, response.message)
   }
 
-  async #fetch(command: ReadCommand): Promise<ReadResult> {
+  async #fetch(command: ReadCommand, isGet: boolean): Promise<ReadResult> {
     const [, key] = command
+    if (isGet) {
+      const found = await readKey(this.#scope, key, this.#options)
+      if (found === undefined) return { revision: 0, reply: null }
+      if (found.type === undefined) return { revision: found.revision, reply: found.value ?? '' }
+    }
     const response = await this.#query([], [['REVISION', key], command])
     if (response.kind === 'committed')
       return { revision: Number(response.replies![0]), reply: response.replies![1] ?? null }

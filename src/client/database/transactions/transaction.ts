@@ -1,6 +1,6 @@
 import { checkAmount, checkList, checkOptions, invalidArgument, mustBe, parseExpiry, parseTtl } from '../arguments.ts'
 import { parseSetExpiry } from '../atomic.ts'
-import type { Command, Expiry } from '../backend.ts'
+import type { Command, Expiry, Operation } from '../backend.ts'
 import { identityOf, quoteKey, textOf } from '../bytes.ts'
 import type { Bytes } from '../bytes.ts'
 import { asBytes, decodeReply, parseCommand } from '../commands.ts'
@@ -53,7 +53,7 @@ export class Transaction<Value = string, Input = Value> {
       const checked = addPrefix(this.#view, 'key', key)
       const writeCount = this.#attempt.writesOf(checked).length
       const stored = await this.#applyWrites(checked, writeCount, async () => {
-        const reply = await this.#attempt.read(['GET', checked])
+        const reply = await this.#attempt.read(['GET', checked], true)
         return reply === null ? undefined : asBytes(reply)
       })
       if (stored === undefined) return undefined
@@ -91,19 +91,21 @@ export class Transaction<Value = string, Input = Value> {
    */
   set(key: KeyInput, value: Input, options?: SetExpiryOptions): void {
     const checked = addPrefix(this.#view, 'key', key)
-    const expiry = expiryArguments(parseSetExpiry(checkOptions(options, EXPIRY)))
+    const expiry = parseSetExpiry(checkOptions(options, EXPIRY))
     const before = this.#attempt.decodedValues.get(identityOf(checked))
     const replaced = before?.encoding === this.#view.encoding ? before.stored : undefined
     const encoded = this.#view.encoding.encode('value', value, replaced)
-    const commands = andThen(encoded, (bytes): Command[] => [['SET', checked, bytes, ...expiry]])
-    this.#attempt.write({ key: checked, commands, apply: () => encoded })
+    const commands = andThen(encoded, (bytes): Command[] => [['SET', checked, bytes, ...expiryArguments(expiry)]])
+    const operation = andThen(encoded, (bytes): Operation => ({ op: 'set', key: checked, value: bytes, expiry }))
+    this.#attempt.write({ key: checked, commands, operation, apply: () => encoded })
     if (replaced === undefined) this.#attempt.decodedValues.delete(identityOf(checked))
   }
 
   /** Deletes a key of any type. */
   delete(key: KeyInput): void {
     const checked = addPrefix(this.#view, 'key', key)
-    this.#attempt.write({ key: checked, commands: [['DEL', checked]], apply: () => undefined })
+    const operation = { op: 'delete', key: checked } as const
+    this.#attempt.write({ key: checked, commands: [['DEL', checked]], operation, apply: () => undefined })
     this.#attempt.decodedValues.delete(identityOf(checked))
   }
 
