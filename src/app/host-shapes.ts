@@ -134,7 +134,7 @@ function runProgram(
   const request = buildCommandRequest({
     database,
     checks: checks.map(checkOf),
-    commands: commands.map(([name, ...args]) => [name.toLowerCase(), ...args.map((each) => keyText(bytesIn(each)))]),
+    commands: commands.map(([name, ...args]) => [name.toLowerCase(), ...args.map(byteStringIn)]),
     rollsBack: true
   })
   if ('code' in request) return fail(request)
@@ -152,7 +152,8 @@ function runProgram(
 
 function toRawReply(reply: Reply): Host.RawReply {
   if (reply === null || reply === NO_ARRAY) return null
-  if (typeof reply === 'string') return bytesOut(Buffer.from(reply, 'latin1'))
+  if (typeof reply === 'string')
+    return reply.length <= TEXT_BYTES_MAX && isAscii(reply) ? reply : bytesOut(Buffer.from(reply, 'latin1'))
   if (typeof reply !== 'object') return reply
   return isList(reply) ? reply.map(toRawReply) : toRawReply('flat' in reply ? reply.flat : reply.text)
 }
@@ -186,6 +187,12 @@ const keyCountOf = ({ keyCount }: { readonly kind: 'cleared' | 'count'; readonly
  * The bytes lie in Node.js' buffer pool or in the host's message, and are never modified.
  */
 const bytesIn = (bytes: Host.Bytes): Uint8Array => (typeof bytes === 'string' ? Buffer.from(bytes) : bytes)
+
+/** ASCII is the same as text and as a string of bytes, so it needs no conversion. */
+const isAscii = (text: string): boolean => Buffer.byteLength(text) === text.length
+
+const byteStringIn = (bytes: Host.Bytes): string =>
+  typeof bytes === 'string' && isAscii(bytes) ? bytes : keyText(bytesIn(bytes))
 
 /**
  * Converts a key or value for `postMessage` to the host thread. Short UTF-8 becomes a string, which is the fastest to

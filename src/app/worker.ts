@@ -26,7 +26,8 @@ const READY_CHECK_MS_MAX = 25
 
 assert(parentPort !== null, 'this file runs in a worker thread')
 const data = workerData as ThreadData
-const { send, flush } = createBatcher<Notice>(parentPort)
+// A turn delivers its responses together, so they need not wait for another pass of the event loop.
+const { send, flush } = createBatcher<Notice>(parentPort, (post) => void Promise.resolve().then(post))
 const closing = new AbortController()
 let running: RunningNode | undefined
 let requests: HostRequestHandler | undefined

@@ -107,18 +107,18 @@ export type Notice =
   /** Why the thread is about to end. */
   | { readonly kind: 'ending'; readonly failure: Failure }
 
-/** Batches the items of one tick into one message. `flush` posts them at once. */
-export function createBatcher<Item>(port: { postMessage(items: Item[]): void }): {
-  readonly send: (item: Item) => void
-  readonly flush: () => void
-} {
+/** Batches items into one message, until `defer` calls back. `flush` posts them at once. */
+export function createBatcher<Item>(
+  port: { postMessage(items: Item[]): void },
+  defer = afterTick
+): { readonly send: (item: Item) => void; readonly flush: () => void } {
   const items: Item[] = []
   const flush = (): void => {
     if (items.length > 0) port.postMessage(items.splice(0))
   }
   return {
     send: (item) => {
-      if (items.push(item) === 1) afterTick(flush)
+      if (items.push(item) === 1) defer(flush)
     },
     flush
   }
