@@ -1,5 +1,6 @@
 import type { ConnectionProtector, MessageStream } from '@libp2p/interface'
 import type { SendResult } from '@libp2p/utils'
+import { concatBytes } from '../../base/index.ts'
 import type { NetworkIsolator } from './network-isolator.ts'
 import { setStackTraces } from './stack-traces.ts'
 import { WrappedConnection } from './wrapped-connection.ts'
@@ -72,7 +73,7 @@ class GuardedConnection extends WrappedConnection {
    */
   override send(data: Parameters<MessageStream['send']>[0]): boolean {
     if (this.#isolator?.isIsolated === true || this.inner.status === 'closing') return true
-    return this.inner.send(data.subarray())
+    return this.inner.send(data instanceof Uint8Array ? data : concatBytes({ parts: [...data], length: data.length }))
   }
 
   sendData(data: Parameters<WrappedConnection['sendData']>[0]): SendResult {

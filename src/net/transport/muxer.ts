@@ -1,6 +1,8 @@
 import { serviceCapabilities } from '@libp2p/interface'
 import type { MessageStream, Stream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
 import type { SendResult } from '@libp2p/utils'
+import { Uint8ArrayList } from 'uint8arraylist'
+import { concatBytes } from '../../base/index.ts'
 import { toError } from './errors.ts'
 import { copyUnpooled } from './frame-decoder.ts'
 import type * as Packages from './libp2p-packages.ts'
@@ -82,6 +84,7 @@ export function muxer({ yamux }: Pick<typeof Packages, 'yamux'>): () => StreamMu
  */
 class MuxedConnection extends WrappedConnection {
   readonly muxer: StreamMuxer
+  #unsent: { readonly parts: Uint8Array[]; length: number } = { parts: [], length: 0 }
   #isFlushRequested = false
   #framesWhileFull = 0
   /** By stream id. */
@@ -119,8 +122,9 @@ class MuxedConnection extends WrappedConnection {
     if (this.writableNeedsDrain && ++this.#framesWhileFull > FRAMES_WHILE_FULL_MAX) {
       this.abort(new Error('the other side sends requests, and does not read the responses'))
     } else {
-      this.writeBuffer.append(frame)
-      if (this.writeBufferLength >= COALESCED_BYTES_MAX) this.#flush()
+      for (const part of frame instanceof Uint8Array ? [frame] : frame) this.#unsent.parts.push(part)
+      this.#unsent.length += frame.length
+      if (this.#unsent.length >= COALESCED_BYTES_MAX) this.#flush()
       else this.#requestFlush()
     }
     return !this.writableNeedsDrain
@@ -149,10 +153,10 @@ class MuxedConnection extends WrappedConnection {
   readonly #flush = (): void => {
     this.#isFlushRequested = false
     if (this.writableNeedsDrain || this.writeStatus !== 'writable') return
-    const size = this.writeBufferLength
-    if (size === 0) return
-    const data = size <= COPIED_BYTES_MAX ? this.writeBuffer.subarray() : this.writeBuffer.sublist()
-    this.writeBuffer.consume(size)
+    const { parts, length } = this.#unsent
+    if (length === 0) return
+    const data = length <= COPIED_BYTES_MAX ? concatBytes(this.#unsent) : Uint8ArrayList.fromUint8Arrays(parts, length)
+    this.#unsent = { parts: [], length: 0 }
     try {
       this.writableNeedsDrain = !this.sendData(data).canSendMore
     } catch (error) {
