@@ -26,8 +26,8 @@ export function encodeInParts(key: Uint8Array, write: (writer: Writer) => void):
   const writer = new Writer(undefined, LARGE_VALUE_BYTES).raw(CHECKSUM_PLACE)
   write(writer)
   const bytes = writer.finishParts()
-  const parts = bytes instanceof Uint8Array ? [bytes] : bytes.parts
-  return extendChecksum(fillInChecksum(key, parts[0] as Buffer), parts.slice(1))
+  if (bytes instanceof Uint8Array) return [fillInChecksum(key, bytes as Buffer)]
+  return extendChecksum(fillInChecksum(key, bytes.parts[0] as Buffer), bytes.parts.slice(1))
 }
 
 /** Checks a record's checksum and reads its fields. @throws {DecodeError} with the key in its message */
