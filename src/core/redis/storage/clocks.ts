@@ -31,19 +31,19 @@ export class ReadClock implements ProgramClock {
   readonly slewEndMs: number
   /** The earliest expiry among the unexpired keys read so far. Undefined if none of them has one. */
   firstExpiryMs: number | undefined
-  readonly #passedMs: number
+  readonly passedMs: number
   readonly #timeMs: number
 
   constructor({ passedMs, timeMs = passedMs, aheadMs, slewEndMs }: ProgramTime) {
     this.aheadMs = aheadMs
     this.slewEndMs = slewEndMs
-    this.#passedMs = passedMs
+    this.passedMs = passedMs
     this.#timeMs = timeMs
   }
 
   hasPassed(expiresAtMs: number): boolean {
-    if (expiresAtMs > this.#passedMs) this.firstExpiryMs = Math.min(expiresAtMs, this.firstExpiryMs ?? Infinity)
-    return expiresAtMs <= this.#passedMs
+    if (expiresAtMs > this.passedMs) this.firstExpiryMs = Math.min(expiresAtMs, this.firstExpiryMs ?? Infinity)
+    return expiresAtMs <= this.passedMs
   }
 
   timeMs(): number {

@@ -79,7 +79,8 @@ const NO_BUCKETS: readonly BucketEffects[] = []
  */
 export class Keyspace {
   readonly work: WorkMeter
-  readonly clock: ProgramClock
+  /** May be replaced between programs, by a clock on which the same keys have expired. */
+  clock: ProgramClock
   readonly #source: Source
   readonly #keys: UndoableRecordMap<Entry>
   readonly #trees = new Map<Bucket, TreeRecordStore>()

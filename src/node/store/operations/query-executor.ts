@@ -9,6 +9,7 @@ import type { PendingRead, ReadMoment, RequestQueue } from '../../partitions/ind
 import type { ExportRegistry } from './exports/export-registry.ts'
 import type { ListingCache } from './scans/listing-cache.ts'
 import { endWait, readKeyStates, readProgram } from './programs/program-reads.ts'
+import { ReadKeyspaceCache } from './programs/read-keyspace-cache.ts'
 import { ReplicaScanServer } from './scans/replica-scan-server.ts'
 
 /**
@@ -19,6 +20,7 @@ export class QueryExecutor {
   readonly #exportRegistry: ExportRegistry
   readonly #node: StoreContext
   readonly #host: Host
+  readonly #keyspaces = new ReadKeyspaceCache()
 
   constructor(node: StoreContext, listings: ListingCache, exportRegistry: ExportRegistry, host: Host) {
     this.#node = node
@@ -44,7 +46,7 @@ export class QueryExecutor {
         this.#read(queue, work, query.transaction, moment)
         return
       case 'program':
-        readProgram(queue, work, query.program, this.#host, moment)
+        readProgram(queue, work, query.program, this.#host, this.#keyspaces, moment)
         return
       case 'keys': {
         const { map } = this.#node.cluster

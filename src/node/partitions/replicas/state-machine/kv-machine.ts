@@ -159,6 +159,8 @@ export class KvMachine implements KvMachineCore {
    */
   #isReslicedUnstored = false
   #sliceVersion = 0
+  /** Grows whenever `state` changes or is replaced. */
+  version = 0
 
   constructor(
     parts: KvMachineParts,
@@ -399,6 +401,7 @@ export class KvMachine implements KvMachineCore {
 
   /** Applies clients' commands. This is the only place that sees every change of a key. */
   #applyCommands(commands: CommandEntry): void {
+    this.version++
     const { revision: after, counts } = this.state
     const { lock } = counts
     const listener = this.#parts.results.changes()
@@ -448,6 +451,7 @@ export class KvMachine implements KvMachineCore {
   /** To be called after the partition's buckets have changed, or after it was sealed or unsealed. */
   onSliceChanged(): void {
     this.#isReslicedUnstored = true
+    this.version++
     this.#sliceVersion++
     this.tracker.reset()
     this.#parts.neighbours.onSliceChanged(this)

@@ -1,19 +1,13 @@
 /** Runs read-only programs at a replica, and responds to blocking commands whose wait has timed out. */
 import { keyText, toRevision } from '../../../../base/index.ts'
 import { bucketOf } from '../../../../core/placement/index.ts'
-import {
-  countUnread,
-  Keyspace,
-  ReadClock,
-  runProgram,
-  WorkLimitError,
-  WorkMeter
-} from '../../../../core/redis/index.ts'
+import { countUnread, ReadClock, runProgram, WorkLimitError } from '../../../../core/redis/index.ts'
 import type { Conditions, Host, ProgramTime } from '../../../../core/redis/index.ts'
 import { encodeProgramOutput, withExpiry } from '../../../../../protocols/kv/index.ts'
 import type { KeysQuery, KeyState, Program, ProgramOutput, WaitQuery } from '../../../../../protocols/kv/index.ts'
 import { CANCELLED, failed, isApart, openAppliedKeyspace, ProgramStateReader } from '../../../partitions/index.ts'
 import type { PendingRead, PreparedProgram, ReadMoment, RequestQueue } from '../../../partitions/index.ts'
+import type { ReadKeyspaceCache } from './read-keyspace-cache.ts'
 
 /**
  * Each turn serves reads only up to a budget in bytes. Read-only Redis commands are also charged for their processor
@@ -32,15 +26,16 @@ export function readProgram(
   work: PendingRead,
   program: Program,
   host: Host,
+  keyspaces: ReadKeyspaceCache,
   moment: ReadMoment
 ): void {
   if (work.isCancelled === true) return work.settle(failed('misrouted', CANCELLED))
   const hasScripts = program.scripts.length > 0
   if (hasScripts && queue.isPaused) return work.settle(failed('misrouted', 'the replica rests after a long script'))
-  const { machine } = queue
   const clock = new ReadClock(readTime(queue, moment))
-  const keys = new Keyspace(new ProgramStateReader(machine, program.database), clock, new WorkMeter())
-  keys.beginProgram(machine.revision, program.bucket)
+  const keys = keyspaces.take(queue, program.database, clock)
+  const spentBefore = keys.work.spent
+  keys.beginProgram(queue.machine.revision, program.bucket)
   const { isAvailable: hasWorker, inlineWorkMax: stepWorkMax } = queue.longPrograms
   const conditions: Conditions = { isLogged: false, freeSpace: 'ample', hasWorker, stepWorkMax }
   let output: ProgramOutput | undefined
@@ -49,8 +44,9 @@ export function readProgram(
   } catch (error) {
     if (!(error instanceof WorkLimitError)) throw error
   }
-  if (hasScripts) queue.countScripts(keys.work.spent)
-  queue.countRead(BYTES_PER_WORK * keys.work.spent)
+  if (output !== undefined && output.stop === undefined) keyspaces.keep(keys)
+  if (hasScripts) queue.countScripts(keys.work.spent - spentBefore)
+  queue.countRead(BYTES_PER_WORK * (keys.work.spent - spentBefore))
   if (output !== undefined) respond(queue, work, moment, output, clock.firstExpiryMs)
   else if (!queue.replica.isMaster) work.settle(failed('not_master', LONG_READ, queue.replica.master))
   else
