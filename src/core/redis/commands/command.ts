@@ -161,10 +161,10 @@ interface Options extends Pick<Command, 'blocking' | 'isPoll'> {
 
 const keysAt =
   ([first, last, step]: Command['positions']): Command['keys'] =>
-  (args) =>
-    first === 0
-      ? []
-      : args.slice(first - 1, last < 0 ? args.length + last + 1 : last).filter((_, at) => at % step === 0)
+  (args) => {
+    const keys = first === 0 ? [] : args.slice(first - 1, last < 0 ? args.length + last + 1 : last)
+    return step === 1 ? keys : keys.filter((_, at) => at % step === 0)
+  }
 
 /** A command's handler. `key` is the first argument, and `args` has all of them. */
 type Run = (key: ByteString, args: Args, context: Context) => Reply

@@ -16,6 +16,7 @@ import type { CommandResponse } from '../../requests/client-request.ts'
 import { checkMapKnown, failure, remainingOptions, shortenTimeout } from '../bucket-requests.ts'
 import type { CallContext } from '../bucket-requests.ts'
 import { isBatchable, CommandBatcher } from './command-batcher.ts'
+import type { LocalProgramResult } from './program-reads.ts'
 import { failureOf } from '../transact.ts'
 import { COORDINATOR_BUCKET, decodeRetryReply } from '../../../../core/kv/index.ts'
 
@@ -298,11 +299,12 @@ const withFirstResult =
     callback(first === undefined ? response : toResponse(first))
   }
 
-function toResponse(result: StoreResult): ProgramResponse {
+function toResponse(result: StoreResult | LocalProgramResult): ProgramResponse {
   if (result.kind !== 'program') return failureOf(result)
-  if (result.output === undefined)
+  const output = 'decoded' in result ? result.decoded : result.output && decodeProgramOutput(result.output)
+  if (output === undefined)
     return failure({ code: 'write_unknown', reason: 'it has run, but its reply is no longer kept' })
-  const { replies, messages, stop, revisionOffsets } = decodeProgramOutput(result.output)
+  const { replies, messages, stop, revisionOffsets } = output
   return {
     kind: 'ran',
     revision: result.revision,

@@ -3,10 +3,18 @@ import { keyText, toRevision } from '../../../../base/index.ts'
 import { bucketOf } from '../../../../core/placement/index.ts'
 import { countUnread, ReadClock, runProgram, WorkLimitError } from '../../../../core/redis/index.ts'
 import type { Conditions, Host, ProgramTime } from '../../../../core/redis/index.ts'
-import { encodeProgramOutput, withExpiry } from '../../../../../protocols/kv/index.ts'
-import type { KeysQuery, KeyState, Program, ProgramOutput, WaitQuery } from '../../../../../protocols/kv/index.ts'
+import { encodeProgramOutput, withExpiry, wordsBytes } from '../../../../../protocols/kv/index.ts'
+import type {
+  KeysQuery,
+  KeyState,
+  Program,
+  ProgramOutput,
+  ProgramResult,
+  WaitQuery
+} from '../../../../../protocols/kv/index.ts'
 import { CANCELLED, failed, isApart, openAppliedKeyspace, ProgramStateReader } from '../../../partitions/index.ts'
 import type { PendingRead, PreparedProgram, ReadMoment, RequestQueue } from '../../../partitions/index.ts'
+import { ClientRequest } from '../../requests/client-request.ts'
 import type { ReadKeyspaceCache } from './read-keyspace-cache.ts'
 
 /**
@@ -14,6 +22,11 @@ import type { ReadKeyspaceCache } from './read-keyspace-cache.ts'
  * time: this many bytes per unit of `WorkMeter`, which is about 1 µs.
  */
 const BYTES_PER_WORK = 128
+
+/** The result of a read for a client of this node. Its output crosses no network, so it is not encoded. */
+export interface LocalProgramResult extends ProgramResult {
+  readonly decoded: ProgramOutput
+}
 
 const LONG_READ = 'a long command runs only at the master'
 
@@ -90,10 +103,13 @@ function respond(
   outcome: ProgramOutput,
   firstExpiryMs: number | undefined
 ): void {
-  const output = encodeProgramOutput(outcome)
-  queue.countRead(output.length)
+  queue.countRead(wordsBytes(outcome.replies))
   if (!isLocal && queue.reads.waitsForTime(work, firstExpiryMs)) return
-  const result = { kind: 'program', revision: toRevision(queue.machine.revision), output, hasOffers: false } as const
+  const revision = toRevision(queue.machine.revision)
+  const result: ProgramResult | LocalProgramResult =
+    work instanceof ClientRequest
+      ? { kind: 'program', revision, output: undefined, hasOffers: false, decoded: outcome }
+      : { kind: 'program', revision, output: encodeProgramOutput(outcome), hasOffers: false }
   work.settle({ kind: 'query', result: { kind: 'program', result }, ageMsMax })
 }
 

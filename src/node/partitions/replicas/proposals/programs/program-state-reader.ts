@@ -89,6 +89,7 @@ export class ProgramStateReader implements Source {
   }
 
   hasTag(key: ByteString, tag: ByteString): boolean {
+    if (!key.includes('{')) return key === tag
     if (!this.#tags.has(key)) {
       const bytes = bytesOf(key)
       this.#tags.set(key, keyText(tagOf(bytes) ?? bytes))
