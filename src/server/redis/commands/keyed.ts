@@ -11,6 +11,9 @@ import { latin1 } from '../resp/reply-writer.ts'
 import type { Args, Command } from './command.ts'
 import { SCRIPT_CALLS, scriptAction } from './scripts.ts'
 
+/** Matches TTLs that are valid in both seconds and ms. */
+const VALID_TTL = /^[1-9]\d{0,9}$/
+
 /** Sums integer replies, some of which may already be encoded as RESP. */
 const sum = (replies: readonly Reply[]): number =>
   replies.reduce<number>((total, each) => total + Number(each instanceof EncodedReply ? each.bytes.slice(1) : each), 0)
@@ -46,12 +49,25 @@ function planFanOut(name: string, args: Args, words: Words, keyCount: number): F
   }
 }
 
+/** The plain form of a `SET`, `SETEX` or `PSETEX` with a TTL and no other option. The interpreter handles the rest. */
+function expiringSetAction(name: string, args: Args): Action | undefined {
+  const isSet = name === 'set'
+  if (isSet ? args.length !== 4 : name !== 'setex' && name !== 'psetex') return undefined
+  const unit = isSet ? latin1(args[2]!).toLowerCase() : name === 'setex' ? 'ex' : 'px'
+  const amount = latin1(args[isSet ? 3 : 1]!)
+  if ((unit !== 'ex' && unit !== 'px') || !VALID_TTL.test(amount)) return undefined
+  const expiry = { kind: 'after', ms: Number(amount) * (unit === 'ex' ? 1000 : 1) } as const
+  return plainAction({ op: 'set', key: args[0]!, value: args[isSet ? 1 : 2]!, expiry })
+}
+
 function toAction(row: Row, args: Args): Action {
   const { name, isWrite } = row
   const key = args[0]!
   if (name === 'get') return plainAction({ op: 'get', key })
   if (name === 'set' && args.length === 2) return setAction(key, args[1]!)
   if ((name === 'del' || name === 'unlink') && args.length === 1) return deleteAction(key)
+  const expiring = expiringSetAction(name, args)
+  if (expiring !== undefined) return expiring
   const words = args.map(latin1)
   const keys = row.keys(words).map(bytesOf)
   const fanOut = keys.length > 1 ? planFanOut(name, args, words, keys.length) : undefined

@@ -5,7 +5,7 @@ import type { ByteString, Operation, ProgramStep, ScriptPermissions, Words } fro
 import type { Reply } from '../resp/outgoing.ts'
 import { latin1 } from '../resp/reply-writer.ts'
 
-/** `GET`, `SET` without options, or `DEL` of one key. These need no command interpreter. */
+/** `GET`, `SET` without options other than a TTL, or `DEL` of one key. These need no command interpreter. */
 export type Plain = Operation & { readonly op: 'get' | 'set' | 'delete' }
 
 export interface Action {
@@ -49,7 +49,9 @@ export function fetches({ isWrite, command }: Action): boolean {
 export function wordsOf({ command }: Action): Words {
   if (!isPlain(command)) return command
   const key = latin1(command.key)
-  return command.op === 'set' ? ['set', key, latin1(command.value)] : [command.op === 'get' ? 'get' : 'del', key]
+  if (command.op !== 'set') return [command.op === 'get' ? 'get' : 'del', key]
+  const value = latin1(command.value)
+  return typeof command.expiry === 'object' ? ['set', key, value, 'px', String(command.expiry.ms)] : ['set', key, value]
 }
 
 /** The approximate size of the action on the wire. A script's text is not counted, because it is rarely sent. */

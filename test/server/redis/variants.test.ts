@@ -1,0 +1,41 @@
+/** Tests that common variants of commands take the path of their plain forms, and reply as the interpreter would. */
+import { expect, suite } from '../../harness.ts'
+import { converse, withRedis } from './fixture.ts'
+import type { InterceptingNode, StoreCall } from './intercepting-node.ts'
+
+/** Records the node's store calls from now on. It then serves no `tryMultiGet`. */
+function recordCalls(node: InterceptingNode): StoreCall[] {
+  const calls: StoreCall[] = []
+  node.onCall = (call) => {
+    calls.push(call)
+    call.pass()
+  }
+  return calls
+}
+
+suite('variants of Redis commands', ({ test }) => {
+  test('a SET with only a TTL needs no program', () =>
+    withRedis({}, async ({ connect, node }) => {
+      const [client, calls] = [connect(), recordCalls(node)]
+      for (const command of ['SET a 1 EX 100', 'SET a 1 px 100000', 'SETEX a 100 1', 'PSETEX a 100000 1']) {
+        await converse(client, [
+          ['HSET a f v', '1'],
+          [command, '+OK']
+        ])
+        expect.is(calls.at(-1)!.kind, 'transact')
+        await converse(client, [
+          ['TTL a', '100'],
+          ['GETDEL a', '"1"']
+        ])
+      }
+      await converse(client, [
+        ['SET a 1 EX 0', /^-ERR invalid expire time in 'set'/],
+        ['SETEX a 01 1', /^-ERR value is not an integer/],
+        ['SET a 1 EX 9999999999', '+OK'],
+        ['TTL a', '9999999999'],
+        ['SET a 2 XX GET', '"1"']
+      ])
+      await client.pipeline(['MULTI', 'SETEX a 100 3', 'EXEC'])
+      await converse(client, [['TTL a', '100']])
+    }))
+})
