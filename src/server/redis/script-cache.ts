@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { orElse } from '../../base/index.ts'
 import { VALUE_BYTES_MAX } from '../../ports/index.ts'
@@ -9,7 +9,7 @@ import type { ByteString } from '../../../protocols/kv/index.ts'
 /** What a script takes in memory besides its text. */
 const ENTRY_BYTES = 256
 
-const sumOf = (text: Buffer): string => createHash('sha1').update(text).digest('hex')
+const sumOf = (text: Buffer): string => hash('sha1', text)
 
 /**
  * The texts of scripts, by their SHA-1 in hex: those that this node's clients have sent, and those in the cluster map.

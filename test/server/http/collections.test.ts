@@ -241,7 +241,7 @@ suite('a collection', ({ test, before, after }) => {
     await eventually(async () => (await growth('blocked_commands')) === 0)
     const expected = {
       'requests_total{kind="program",outcome="ok"}': 1,
-      'requests_total{kind="read_program",outcome="invalid"}': 1,
+      'requests_total{kind="read_program",outcome="invalid"}': 2, // the script only reads
       'requests_total{kind="blocking",outcome="ok"}': 1,
       'requests_total{kind="blocking",outcome="unavailable"}': 0,
       'program_limits_exceeded_total{limit="work"}': 1,

@@ -57,10 +57,10 @@ suite('commands across partitions', ({ test, before, after, beforeEach }) => {
     await fixture.connect().call('PING')
     expect.is(node.held.length, 0)
     earlier.pass()
-    for (const round of ['evalsha*', 'incr']) expect.is(await passRound(), round)
+    for (const round of ['evalsha_ro*', 'incr']) expect.is(await passRound(), round)
     expect.equal(await client.replies(3), ['1', '"1"', '1'])
     client.send(READ_B, 'INCR b')
-    for (const round of ['evalsha', 'incr']) expect.is(await passRound(), round)
+    for (const round of ['evalsha_ro', 'incr']) expect.is(await passRound(), round)
     expect.equal(await client.replies(2), ['"1"', '2'])
   })
 

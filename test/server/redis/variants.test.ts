@@ -38,4 +38,23 @@ suite('variants of Redis commands', ({ test }) => {
       await client.pipeline(['MULTI', 'SETEX a 100 3', 'EXEC'])
       await converse(client, [['TTL a', '100']])
     }))
+
+  test('an EVAL goes into the log unless its text shows that it only reads', () =>
+    withRedis({}, async ({ connect, node }) => {
+      const [client, calls] = [connect(), recordCalls(node)]
+      const scripts = [
+        ['return 1', '1', false],
+        ["return redis.call('EXISTS', KEYS[1])", '0', false],
+        ['#!lua\nreturn 1', '1', true],
+        ["return #redis.call('time')", '2', true],
+        ["redis.call('get', KEYS[1]) return redis.pcall('incr', KEYS[1])", '1', true],
+        ["local r = redis return r.call('incr', KEYS[1])", '2', true],
+        ["return redis.call('get' and 'incr', KEYS[1])", '3', true],
+        ["return _G['red' .. 'is'].call('incr', KEYS[1])", '4', true]
+      ] as const
+      for (const [script, reply, isWrite] of scripts) {
+        await converse(client, [[['EVAL', script, '1', 'n'], reply]])
+        expect.is(calls.at(-1)!.isWrite, isWrite, script)
+      }
+    }))
 })

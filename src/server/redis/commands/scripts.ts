@@ -2,10 +2,11 @@
  * The script commands on the client's node, which only caches the scripts' source. Scripts run on the master of their
  * keys.
  */
-import { bytesOf, errorReply, OK } from '../../../core/redis/index.ts'
+import { bytesOf, errorReply, OK, PROGRAM_COMMANDS } from '../../../core/redis/index.ts'
 import type { Command as Row } from '../../../core/redis/index.ts'
 import { CommandError, failureReply, SYNTAX, wrongArity } from '../errors.ts'
 import type { Action } from '../execution/action.ts'
+import { mayCall } from '../execution/script-calls.ts'
 import { latin1 } from '../resp/reply-writer.ts'
 import { required, subcommands, word } from './arguments.ts'
 import { local } from './command.ts'
@@ -17,9 +18,13 @@ export const SCRIPT_CALLS: ReadonlySet<string> = new Set(['eval', 'evalsha', 'ev
 
 const NO_FUNCTIONS = 'UNSUPPORTED GoKeyDB has no functions; send the script with EVAL'
 
+/** Commands without keys, such as `TIME` and `PUBLISH`, count as writes, so that their scripts run at the master. */
+const mayWrite = mayCall((name) => PROGRAM_COMMANDS.get(name)?.isWrite !== false)
+
 /**
  * Builds the action for `EVAL`, `EVALSHA` or their `_RO` forms. Each is sent to the master as `EVALSHA` or
- * `EVALSHA_RO`, so that the script's text has to be sent only if the master lacks it.
+ * `EVALSHA_RO`, so that the script's text has to be sent only if the master lacks it. A script that cannot write is
+ * sent as `EVALSHA_RO`, which needs no log entry, but keeps the permission checks of its command.
  */
 export function scriptAction(row: Row, [first, ...args]: Args, { server, session }: Context): Action {
   const { principal, database } = session
@@ -30,12 +35,10 @@ export function scriptAction(row: Row, [first, ...args]: Args, { server, session
   const sum = row.name.startsWith('evalsha') ? word(first) : server.scripts.add(required(first))
   const text = server.scripts.get(sum)
   if (text === undefined) throw new CommandError('NOSCRIPT No matching script. Please use EVAL.')
-  return {
-    keys,
-    isWrite: row.isWrite,
-    command: [row.isWrite ? 'evalsha' : 'evalsha_ro', sum, ...words],
-    script: { sum, text, permissions: principal.scriptPermissions(database) }
-  }
+  const script = { sum, text, permissions: principal.scriptPermissions(database) }
+  // `EVALSHA_RO` rejects a script whose shebang allows writes.
+  const name = row.isWrite && (text.startsWith('#!') || mayWrite(script)) ? 'evalsha' : 'evalsha_ro'
+  return { keys, isWrite: row.isWrite, command: [name, sum, ...words], script }
 }
 
 export const callsUnknownScript = ({ name }: Command, args: Args, { server, session }: Context): boolean =>

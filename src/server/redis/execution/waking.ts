@@ -2,6 +2,7 @@
 import { isPlain, wordsOf } from './action.ts'
 import type { Action } from './action.ts'
 import type { Job } from './batch.ts'
+import { mayCall } from './script-calls.ts'
 
 /** The commands that may add an element to a list, a sorted set or a stream. */
 const WAKING_COMMANDS: ReadonlySet<string> = new Set(
@@ -10,26 +11,7 @@ const WAKING_COMMANDS: ReadonlySet<string> = new Set(
    queue.add queue.addwith queue.retry queue.fail queue.release queue.ack queue.remove queue.schedule`.split(/\s+/)
 )
 
-/**
- * Matches each way in which a script can reach `redis.call`. The second group is the command's name, and is missing
- * unless the whole first argument is a literal.
- */
-const SCRIPT_CALL =
-  /\bredis\.p?call\s*\(\s*(['"])([\w.]+)\1\s*[,)]|\b(?:redis(?!\.(?!p?call)\w)|_G|loadstring|load|getfenv)\b/g
-const SCRIPT_COUNT_MAX = 1024
-/** The cached results of `scriptMayWake`, by SHA-1. */
-const wakingScripts = new Map<string, boolean>()
-
-/** True unless the script's text shows that it calls none of `WAKING_COMMANDS`. */
-function scriptMayWake({ sum, text }: NonNullable<Action['script']>): boolean {
-  const known = wakingScripts.get(sum)
-  if (known !== undefined) return known
-  const names = Array.from(text.matchAll(SCRIPT_CALL), ([, , name]) => name?.toLowerCase())
-  const mayWake = names.some((name) => name === undefined || WAKING_COMMANDS.has(name))
-  if (wakingScripts.size === SCRIPT_COUNT_MAX) wakingScripts.clear()
-  wakingScripts.set(sum, mayWake)
-  return mayWake
-}
+const scriptMayWake = mayCall((name) => WAKING_COMMANDS.has(name))
 
 const actionMayWake = ({ isWrite, command, script }: Action): boolean =>
   isWrite && !isPlain(command) && (script === undefined ? WAKING_COMMANDS.has(command[0]!) : scriptMayWake(script))
