@@ -68,6 +68,8 @@ export interface MultiGetRequest extends CallOptions {
   readonly bytesMax: number
   /** If set, only leading keys are read, and their values are of one instant. */
   readonly isOrdered?: boolean
+  /** If set, the keys are those of one command, such as `MGET`. It is measured as one request, if all are read. */
+  readonly isCommand?: boolean
   /** The timeout in ms. The call may take up to 100 ms longer. */
   readonly timeoutMs: number
 }

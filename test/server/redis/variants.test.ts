@@ -57,4 +57,16 @@ suite('variants of Redis commands', ({ test }) => {
         expect.is(calls.at(-1)!.isWrite, isWrite, script)
       }
     }))
+
+  test('an MGET is read like a burst of GETs, and as a program if that leaves out a key', () =>
+    withRedis({}, async ({ connect, node }) => {
+      const client = connect()
+      await client.pipeline(['SET a 1', 'SET b 2', 'HSET h f v'])
+      const { callCount } = node
+      const values = await client.call('MGET a none b')
+      expect.is(node.callCount, callCount + 1)
+      expect.is(await client.call('MGET a h b'), values)
+      expect.is(node.callCount, callCount + 3)
+      expect.match(await client.call('INFO stats'), /keyspace_hits:4\b.*keyspace_misses:2\b/s)
+    }))
 })

@@ -252,7 +252,11 @@ export class RequestMeter {
    * Adds to the request statistics the keys that `NodeApi.tryMultiGet`, the fast path for reads, has served. A key that
    * it could not serve is retried on the regular path, and counted there.
    */
-  #multiGet({ database, keys }: MultiGetRequest, values: readonly MultiGetValue[]): void {
+  #multiGet({ database, keys, isCommand }: MultiGetRequest, values: readonly MultiGetValue[]): void {
+    if (isCommand === true) {
+      if (!values.includes(undefined)) this.#key(this.#tallies.read_program, database, keys[0]!)
+      return
+    }
     let count = 0
     for (let at = 0; at < values.length; at++) {
       if (values[at] === undefined) continue

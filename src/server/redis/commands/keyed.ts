@@ -69,7 +69,7 @@ function toAction(row: Row, args: Args): Action {
   const expiring = expiringSetAction(name, args)
   if (expiring !== undefined) return expiring
   const words = args.map(latin1)
-  const keys = row.keys(words).map(bytesOf)
+  const keys = name === 'mget' ? args : row.keys(words).map(bytesOf)
   const fanOut = keys.length > 1 ? planFanOut(name, args, words, keys.length) : undefined
   return { keys, isWrite, command: [name, ...words], fanOut }
 }

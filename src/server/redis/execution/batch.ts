@@ -77,6 +77,8 @@ export interface Attempt {
   readonly fetchedBytes: number | undefined
 }
 
+/** The most keys of an `MGET` that is read without a program, and so without a limit on its work. */
+const LOCAL_KEY_COUNT_MAX = 1024
 const NONE: readonly never[] = []
 const READ_LOST = tryAgain('the reply was lost')
 
@@ -104,26 +106,43 @@ export const stepOf = (database: number, job: Job): ProgramStep => ({
   originReplies: job.replies ?? NONE
 })
 
+type BatchOptions = Readonly<Record<'isOrdered' | 'staysInPartition' | 'isCombined', boolean>>
+
 /** Makes one attempt to execute a batch. `done` is called once. */
 export function runBatch(
   database: number,
   jobs: readonly Job[],
-  {
-    isOrdered,
-    staysInPartition,
-    isCombined
-  }: Readonly<Record<'isOrdered' | 'staysInPartition' | 'isCombined', boolean>>,
+  options: BatchOptions,
   done: (attempt: Attempt) => void
 ): void {
-  const { store, protocol } = jobs[0]!
+  const { store, watched, actions } = jobs[0]!
   const end = (outcome: Outcome): void => {
     done({ outcome, fetchedBytes: outcome.kind === 'replies' ? replyBytes(outcome.replies) : undefined })
   }
-  const operations = isOrdered || isCombined ? undefined : plainOperations(jobs)
+  if (options.isOrdered || options.isCombined) return runAsProgram(database, jobs, options, end)
+  const operations = plainOperations(jobs)
   if (operations !== undefined)
-    return store.transact({ database, checks: NONE, operations, onFailure: 'abort' }, (reply) => {
+    store.transact({ database, checks: NONE, operations, onFailure: 'abort' }, (reply) => {
       end(toTransactionOutcome(operations, reply))
     })
+  else if (jobs.length === 1 && watched === undefined && isShortMultiGet(actions[0]!))
+    store.tryGetAll(database, actions[0]!.keys, (values) => {
+      if (values === undefined) runAsProgram(database, jobs, options, end)
+      else end({ kind: 'replies', replies: [values] })
+    })
+  else runAsProgram(database, jobs, options, end)
+}
+
+const isShortMultiGet = ({ command, keys }: Action): boolean =>
+  !isPlain(command) && command[0] === 'mget' && keys.length <= LOCAL_KEY_COUNT_MAX
+
+function runAsProgram(
+  database: number,
+  jobs: readonly Job[],
+  { isOrdered, staysInPartition, isCombined }: BatchOptions,
+  end: (outcome: Outcome) => void
+): void {
+  const { store, protocol } = jobs[0]!
   const scripts = collectScripts(jobs)
   const steps = jobs.map((job) => stepOf(database, job))
   const hasMessages = jobs.some((job) => job.hasMessages === true)

@@ -5,6 +5,7 @@ import { EncodedReply } from '../resp/outgoing.ts'
 import type { RedisStatistics } from '../statistics.ts'
 import type { Job } from './batch.ts'
 import type { ReplyBudget } from './reply-budget.ts'
+import { BURST_MS_MAX } from './retrying-store.ts'
 
 /** The maximum number of pipelined `GET`s that are executed as one batch (a burst). */
 export const BURST_COUNT_MAX = 256
@@ -13,11 +14,6 @@ export const BURST_COUNT_MAX = 256
  * which can wait for memory.
  */
 export const BURST_BYTES_MAX = 128 * 1024
-/**
- * The time limit of a burst, in ms, since it blocks the connection's later commands. Keys without a response by then
- * fall back to the normal path.
- */
-const BURST_MS_MAX = 100
 
 /** What a `GetBurst` needs from its client connection. */
 export interface BurstHost<Get> {

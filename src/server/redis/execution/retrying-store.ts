@@ -1,3 +1,4 @@
+import { MIB } from '../../../base/index.ts'
 import type {
   BlockingRequest,
   Holder,
@@ -19,8 +20,14 @@ import type {
 import type { Transaction, WriteOperation } from '../../../../protocols/kv/index.ts'
 import { CLIENT_LEFT } from '../errors.ts'
 import type { RedisNode } from '../options.ts'
+import type { Reply } from '../resp/outgoing.ts'
 import type { ClientDisconnectTracker } from './client-disconnect-tracker.ts'
 
+/**
+ * The time limit of a `tryMultiGet`, in ms, since it blocks the connection's later commands. Keys without a response by
+ * then fall back to the normal path.
+ */
+export const BURST_MS_MAX = 100
 /** A rejected call is retried after this many ms, and then after twice as many each time, up to the maximum. */
 const RETRY_MS = { first: 10, max: 200 }
 /**
@@ -77,6 +84,16 @@ export class RetryingStore {
   /** The cluster's time, as Unix time in ms. */
   timeMs(): number {
     return this.#node.timeMs()
+  }
+
+  /** Reads the keys of one command at one instant, if this node's replicas can. If not, `callback` gets undefined. */
+  tryGetAll(database: number, keys: readonly Uint8Array[], callback: (values: Reply | undefined) => void): void {
+    if (this.presence.isAbandoned) return callback(undefined)
+    const { requester } = this
+    this.#node.tryMultiGet(
+      { database, keys, bytesMax: MIB, timeoutMs: BURST_MS_MAX, requester, isOrdered: true, isCommand: true },
+      (values) => callback(values.includes(undefined) ? undefined : values.map((found) => found?.value ?? null))
+    )
   }
 
   transact(transaction: Transaction, callback: (reply: TransactionResponse) => void): void {
