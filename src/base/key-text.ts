@@ -19,10 +19,35 @@ export function keyText(key: Uint8Array): string {
  * other from a cache.
  */
 export function textHash(text: string): number {
-  let hash = 0x811c9dc5 | 0
-  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193)
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
+  return finishHash(fnv(text))
+}
+
+const fnvStep = (state: number, code: number): number => Math.imul(state ^ code, 0x01000193)
+
+function fnv(text: string): number {
+  let state = 0x811c9dc5 | 0
+  for (let at = 0; at < text.length; at++) state = fnvStep(state, text.charCodeAt(at))
+  return state
+}
+
+function finishHash(state: number): number {
+  const hash = Math.imul(state ^ (state >>> 16), 0x85ebca6b)
   return (hash ^ (hash >>> 13)) >>> 2
+}
+
+/**
+ * Appends a few lowercase letters and digits to `text`, such that its `textHash` is in one of 2,048 equal ranges. That
+ * takes as many tries on average, of about 2 ns each.
+ * @param range is taken modulo 2,048
+ */
+export function steerHash(text: string, range: number): string {
+  for (let round = 0; ; round++) {
+    const stem = text + round.toString(36)
+    for (let first = 0x61, state = fnv(stem); first <= 0x7a; first++)
+      for (let second = 0x61, before = fnvStep(state, first); second <= 0x7a; second++)
+        if (finishHash(fnvStep(before, second)) >>> 19 === (range & 0x7ff))
+          return stem + String.fromCharCode(first, second)
+  }
 }
 
 /** Byte order. For short keys this loop is faster than `Buffer.compare`, which calls into C++. */

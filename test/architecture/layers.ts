@@ -60,6 +60,7 @@ const PORTABLE_FILES = [
   'src/base/backoff.ts',
   'src/base/batching-rule.ts',
   'src/base/queueing-estimate.ts',
+  'src/base/key-text.ts',
   'src/base/or-else.ts',
   'src/base/routing-batcher.ts',
   'src/base/closest.ts',

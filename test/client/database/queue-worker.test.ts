@@ -257,3 +257,15 @@ suite('a queue worker', ({ test }) => {
     expect.ok(fixture.count('CLAIM') - 100 <= 150, `${fixture.count('CLAIM') - 100} claims for 100 jobs`)
   })
 })
+
+suite('adding jobs', ({ test }) => {
+  test('changes about as many records behind a backlog as in a new queue', async () => {
+    const { queue, store } = new Fixture()
+    const counts: number[] = []
+    for (let batch = 0; batch < 12; batch++) {
+      await queue.addMany(Array.from({ length: 1000 }, () => 'x'.repeat(200)))
+      counts.push(store.changedCount)
+    }
+    expect.ok(counts.at(-1)! < 2 * counts[0]!, counts.join())
+  })
+})

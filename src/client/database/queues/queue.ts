@@ -1,4 +1,5 @@
 import { KEY_SIZE_BYTES_MAX, TIME_MS_MAX } from '../../../../protocols/kv/limits.ts'
+import { steerHash } from '../../../base/key-text.ts'
 import {
   checkChoice,
   checkFunction,
@@ -313,10 +314,15 @@ function buildPrefix(name: string): string {
   return `queue:{${name}}:`
 }
 
+/** This many consecutive uids share a range of hashes, and so the leaves of a queue's trees (`DESIGN.md`). */
+const RANGE_UID_COUNT = 512
 let lastIdUs = 0
+/** Begins at random, so that short-lived processes do not all fill the same range. */
+let uidNumber: number | undefined
 
 /** Creates a uid that sorts after this process's earlier ones. Uids order the jobs that are due in the same ms. */
 function createUid(): string {
   lastIdUs = Math.max(lastIdUs + 1, wallMs() * 1000)
-  return lastIdUs.toString(36).padStart(11, '0') + randomId()
+  uidNumber = (uidNumber ?? Number.parseInt(randomId().slice(0, 8), 16)) + 1
+  return steerHash(lastIdUs.toString(36).padStart(11, '0') + randomId(), Math.floor(uidNumber / RANGE_UID_COUNT))
 }
