@@ -7,7 +7,7 @@
 export { crc32, crc32OfPart } from './crc32.ts'
 export * from './key-layout.ts'
 export * from './history-records.ts'
-export { describeKey, parseDataKey, parseMetaKey, sequenceOf, type DataKey, type MetaKey } from './key-parser.ts'
+export * from './key-parser.ts'
 export {
   KNOWN_ADDRESS_COUNT_MAX,
   type BootstrapRecord,

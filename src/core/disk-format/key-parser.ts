@@ -81,8 +81,7 @@ export function parseMetaKey(key: Uint8Array): MetaKey {
 
 /** Checks and parses a data key from the disk or a snapshot. @throws {DecodeError} if it is not a data key */
 export function parseDataKey(key: Uint8Array): DataKey {
-  if (!isDataKey(key) || key.length <= DATA_KEY_OVERHEAD_BYTES) throw malformed(key)
-  return { bucket: bucketAt(key), key: key.subarray(DATA_KEY_OVERHEAD_BYTES) }
+  return { bucket: bucketOfDataKey(key), key: key.subarray(DATA_KEY_OVERHEAD_BYTES) }
 }
 
 export const sequenceOf = (key: Uint8Array): number => counterAt(key, 1)
@@ -115,9 +114,10 @@ const malformed = (key: Uint8Array): DecodeError =>
 const viewOf = (key: Uint8Array): DataView => new DataView(key.buffer, key.byteOffset, key.byteLength)
 const partitionAt = (key: Uint8Array): PartitionId => toPartitionId(viewOf(key).getUint32(1))
 
-function bucketAt(key: Uint8Array): Bucket {
-  const number = viewOf(key).getUint16(1)
-  if (number >= BUCKET_COUNT) throw malformed(key)
+/** Like `parseDataKey`, without the cost of a view. */
+export function bucketOfDataKey(key: Uint8Array): Bucket {
+  const number = (key[1]! << 8) | key[2]!
+  if (!isDataKey(key) || key.length <= DATA_KEY_OVERHEAD_BYTES || number >= BUCKET_COUNT) throw malformed(key)
   return toBucket(number)
 }
 

@@ -114,8 +114,9 @@ export function treeRecordKey(database: number, id: Uint8Array): Buffer {
 export const commitRecordKey = (participant: Bucket, chunk: number): Buffer =>
   Buffer.from([ESCAPE, KIND.commit, participant >>> 8, participant & 0xff, chunk])
 
-/** Whether the record holds a client's key and value. Only such records are counted as keys. */
-export const isValueRecord = (record: Uint8Array): boolean => record[0] !== ESCAPE || record[1]! <= KIND.database
+/** Whether the record whose key begins at `at` holds a client's key and value. Only such records count as keys. */
+export const isValueRecord = (bytes: Uint8Array, at = 0): boolean =>
+  bytes[at] !== ESCAPE || bytes[at + 1]! <= KIND.database
 
 /** Whether the record key that begins at `at` is that of a client's key in database 0, which the key index lists. */
 export const isIndexedRecord = (bytes: Uint8Array, at = 0): boolean =>

@@ -1,6 +1,7 @@
 import { assert } from '../../../base/index.ts'
 import type { Bucket, BucketRange, PartitionId, Slice } from '../../../base/index.ts'
 import {
+  bucketOfDataKey,
   dataKey,
   dataKeyOn,
   dataRange,
@@ -8,7 +9,6 @@ import {
   encodeDraft,
   encodeSides,
   isDataKey,
-  parseDataKey,
   sideRuns,
   sidesKey
 } from '../../../core/disk-format/index.ts'
@@ -65,7 +65,7 @@ export class BucketDoubleBuffer {
    * the active side.
    */
   keyOf(record: Uint8Array, isDraft: boolean): Uint8Array {
-    return dataKeyOn((this.#now[parseDataKey(record).bucket] === true) !== isDraft, record)
+    return dataKeyOn((this.#now[bucketOfDataKey(record)] === true) !== isDraft, record)
   }
 
   /** Whether the inactive side of these buckets is empty, so that a snapshot can be staged there. */
