@@ -62,7 +62,7 @@ export function verifiedPayload(key: Uint8Array, record: Uint8Array): Uint8Array
 export function verifyChecksum(key: Uint8Array, record: Uint8Array): void {
   if (record.length < CHECKSUM_BYTES)
     throw new DecodeError(`${describeKey(key)}: a record cannot have only ${record.length} bytes`)
-  const stored = ((record[0]! << 24) | (record[1]! << 16) | (record[2]! << 8) | record[3]!) >>> 0
+  const stored = uint32At(record, 0)
   const actual = crc32(record, keyCrc(key), CHECKSUM_BYTES)
   if (stored !== actual) {
     throw new DecodeError(
@@ -70,5 +70,8 @@ export function verifyChecksum(key: Uint8Array, record: Uint8Array): void {
     )
   }
 }
+
+export const uint32At = (bytes: Uint8Array, at: number): number =>
+  ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>> 0
 
 const hex = (value: number): string => value.toString(16).padStart(8, '0')

@@ -1,7 +1,15 @@
 import { DecodeError, type Revision } from '../../base/index.ts'
 import { STRING_TAG, storedValue, VALUE_TYPES, type StoredValue } from '../../../protocols/kv/index.ts'
 import { describeKey } from './key-parser.ts'
-import { CHECKSUM_BYTES, extendChecksum, fillInChecksum, verifyChecksum } from './checksum.ts'
+import {
+  CHECKSUM_BYTES,
+  computeChecksum,
+  extendChecksum,
+  fillInChecksum,
+  uint32At,
+  verifyChecksum
+} from './checksum.ts'
+import { crc32OfPart } from './crc32.ts'
 import { DATA_KEY_OVERHEAD_BYTES } from './key-layout.ts'
 import { LARGE_VALUE_BYTES } from './record-codec.ts'
 
@@ -75,12 +83,19 @@ export function valueRecordParts(key: Uint8Array, stored: StoredValue): Uint8Arr
   ])
 }
 
-/** Splits an encoded record into header and value, if `isSeparateValue`. @throws {DecodeError} */
+/**
+ * Verifies an encoded record or hole, and splits it into header and value, if `isSeparateValue`. The disk then reuses
+ * the CRC of a large value. @throws {DecodeError}
+ */
 export function splitValueRecord(key: Uint8Array, record: Uint8Array): Uint8Array[] {
-  if (isHole(record)) return [record]
-  const stored = decodeValueHeader(key, record)
-  const { value } = stored
-  return isSeparateValue(key, stored) ? [record.subarray(0, record.length - value.length), value] : [record]
+  const stored = isHole(record) ? undefined : decodeFields(key, record)
+  if (stored !== undefined && isSeparateValue(key, stored)) {
+    const head = record.subarray(0, record.length - stored.value.length)
+    if (crc32OfPart(stored.value, computeChecksum(key, head)) === uint32At(head, 0)) return [head, stored.value]
+  }
+  if (stored === undefined) decodeRecordHeader(key, record)
+  else verifyChecksum(key, record)
+  return [record]
 }
 
 /**
@@ -135,8 +150,6 @@ export function decodeRecordHeader(key: Uint8Array, record: Uint8Array, restByte
   if (value.length !== HOLE_BYTES) throw new DecodeError(`${describeKey(key)}: a hole of ${value.length} bytes`)
   return { ...fields, checksum: uint32At(value, 4), sizeBytes: uint32At(value, 0) }
 }
-
-const uint32At = (bytes: Uint8Array, at: number): number => new DataView(bytes.buffer, bytes.byteOffset).getUint32(at)
 
 function decodeFields(key: Uint8Array, record: Uint8Array): StoredValue {
   const format = record[CHECKSUM_BYTES]

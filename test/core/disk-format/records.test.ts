@@ -61,6 +61,7 @@ import {
   peerKey,
   replicaStateKey,
   retiredKey,
+  splitValueRecord,
   verifiedPayload,
   withChecksum
 } from '../../../src/core/disk-format/index.ts'
@@ -246,6 +247,19 @@ suite('value records', ({ test }) => {
       ).revision,
       Number.MAX_SAFE_INTEGER
     )
+  })
+
+  test('are split into header and value only if they are intact', () => {
+    for (const sizeBytes of [0, 255, 256, 20_000]) {
+      const record = encodeValueRecord(KEY, { value: Buffer.alloc(sizeBytes, 1), revision: toRevision(5) })
+      const parts = splitValueRecord(KEY, record)
+      expect.equal([parts.length, Buffer.concat(parts)], [sizeBytes < 256 ? 1 : 2, record])
+      for (const at of [0, 4, 5, record.length - 1]) {
+        const flipped = Buffer.from(record)
+        flipped[at]! ^= 1
+        expect.throws(() => splitValueRecord(KEY, flipped), isDecodeError(/^data \(bucket 7/), `byte ${at}`)
+      }
+    }
   })
 
   test('reveal any single flipped bit and any wrong key', () => {

@@ -424,20 +424,22 @@ export class SnapshotReceiver {
   #records(install: Install, frame: SnapshotFrame & { kind: 'records' }): void {
     const { commit, doubleBuffer } = this.#node
     let bytes = 0
-    // Copy the records out of a frame that has large values. The disk keeps keys and small values in memory until a
+    // Copy keys and whole records out of a frame that has large values. The disk keeps them in memory until a
     // checkpoint, and accounts only for their size. As views of the frame, they would keep its large values in memory
     // too.
     const hasLarge = frame.records.some(({ value }) => value.length >= SEPARATE_STRING_BYTES)
-    for (const { key, value } of hasLarge
-      ? frame.records.map((record) => ({ key: toLongLivedBytes(record.key), value: toLongLivedBytes(record.value) }))
-      : frame.records) {
+    const keep = (view: Uint8Array): Uint8Array => (hasLarge ? toLongLivedBytes(view) : view)
+    for (const views of frame.records) {
+      const key = keep(views.key)
+      const value = isDataKey(key) ? views.value : keep(views.value)
       install.replica?.machine.installer.installRecord(key, value)
       // Data records and the system partition's record are stored now. All other records are client sessions, stored
       // once the state is complete.
       if (isDataKey(key)) {
         const record = isHole(value) ? this.#fillHole(install, key, value) : value
         const storageKey = doubleBuffer.keyOf(key, install.draft !== undefined)
-        commit.putParts(storageKey, splitValueRecord(key, record))
+        const parts = splitValueRecord(key, record) // verifies the checksum
+        commit.putParts(storageKey, parts.length === 1 ? [keep(record)] : parts)
         commit.add(indexOperation(storageKey, true))
       } else if (install.replica?.partition === SYSTEM_PARTITION) commit.put(key, value)
       bytes += key.length + value.length

@@ -2,12 +2,12 @@ import { DecodeError } from '../../../base/index.ts'
 import type { LogIndex, MemberId, PartitionId, PeerId } from '../../../base/index.ts'
 import {
   ALL_FRONT,
+  DATA_KEY_OVERHEAD_BYTES,
   dataKeyOn,
   decodeReplicaState,
   decodeSides,
   decodeValueRecord,
   isDataKey,
-  parseDataKey,
   replicaStateKey,
   sidesKey,
   verifiedPayload
@@ -32,9 +32,8 @@ import type { Scrubber } from '../scrub/scrubber.ts'
 import type { ReplicaVerifier } from './replica-verifier.ts'
 
 /**
- * Approximate limits of one frame. A single record with a large value may exceed them. Larger frames cost less per
- * byte, as long as a frame fits into one message of the transport. Smaller frames block the event loops of both nodes
- * for a shorter time.
+ * Approximate limits of one frame. A single record with a large value may exceed them. Each frame costs the receiver a
+ * turn. Smaller frames block the event loops of both nodes for a shorter time.
  */
 const FRAME_BYTES_TARGET = 48 * 1024
 const FRAME_RECORDS_MAX = 256
@@ -115,7 +114,7 @@ export async function* snapshotFrames(
               })
             }
           const entry = damages[at] === undefined ? found : toReplacement(found, fetched.shift()!)
-          if (isDataKey(entry.key) && isValueRecord(parseDataKey(entry.key).key)) keyCount++
+          if (isDataKey(entry.key) && isValueRecord(entry.key, DATA_KEY_OVERHEAD_BYTES)) keyCount++
           const size = entry.key.length + entry.value.length
           if (records.length === FRAME_RECORDS_MAX || (records.length > 0 && bytes + size > FRAME_BYTES_TARGET)) {
             yield encodeSnapshotFrame({ kind: 'records', records })

@@ -2,9 +2,9 @@ import { assert, DecodeError, emptySlice, toBucket, toRevision } from '../../../
 import { decodeSession, isValueRecord, KvState } from '../../../../core/kv/index.ts'
 import type { WriteBuffer, Session } from '../../../../core/kv/index.ts'
 import {
-  decodeRecordHeader,
+  bucketOfDataKey,
+  DATA_KEY_OVERHEAD_BYTES,
   isDataKey,
-  parseDataKey,
   parseMetaKey,
   verifiedPayload
 } from '../../../../core/disk-format/index.ts'
@@ -68,12 +68,10 @@ export class KvSnapshotInstaller implements SnapshotInstaller {
     const arriving = this.#arriving
     assert(arriving !== undefined, 'the records of a snapshot follow its header')
     if (isDataKey(key)) {
-      const { bucket, key: record } = parseDataKey(key)
-      const at = bucket - this.#machine.state.counts.first
+      const at = bucketOfDataKey(key) - this.#machine.state.counts.first
       const count = arriving.keyCounts[at]
       if (count === undefined) throw this.#foreign()
-      decodeRecordHeader(key, value) // verifies the checksum, and accepts a hole
-      if (isValueRecord(record)) arriving.keyCounts[at] = count + 1
+      if (isValueRecord(key, DATA_KEY_OVERHEAD_BYTES)) arriving.keyCounts[at] = count + 1
       arriving.bytes += key.length + value.length
       return
     }

@@ -95,8 +95,8 @@ export interface SnapshotInstaller {
    */
   beginInstall(header: SnapshotHeader, keepsState: boolean): void
   /**
-   * Checks and counts one record of a snapshot. If the record holds a client's key and value, the caller writes it to
-   * the disk.
+   * Checks and counts one record of a snapshot. If the record holds a client's key and value, the caller verifies it
+   * and writes it to the disk.
    * @throws {DecodeError}
    */
   installRecord(key: Uint8Array, value: Uint8Array): void
