@@ -138,12 +138,12 @@ export class FrameDecoder {
   }
 }
 
-/** An it-pipe transform from chunks to single frames. @throws {Error} if a frame is too long or incomplete */
+/** An it-pipe transform from a trusted peer's chunks to frames. @throws {Error} if a frame is too long or incomplete */
 export function decodeFrames(
   frameBytesMax: number
 ): (source: AsyncIterable<Chunks>) => AsyncGenerator<Uint8Array, void, undefined> {
   return async function* (source) {
-    const decoder = new FrameDecoder(frameBytesMax)
+    const decoder = new FrameDecoder(frameBytesMax, undefined, frameBytesMax)
     for await (const data of source) {
       const frames: Uint8Array[] = []
       decoder.push(data, (payload) => {

@@ -1,10 +1,9 @@
 import { pipe } from 'it-pipe'
 import type { Stream } from '@libp2p/interface'
-import { concatBytes } from '../../base/index.ts'
+import { FRAME_LENGTH_BYTES } from '../../ports/index.ts'
 import { CHUNK_BYTES } from './backpressure.ts'
 import { SNAPSHOT_FRAME_SIZE_BYTES_MAX } from '../../../protocols/snapshot/index.ts'
 import { toError } from './errors.ts'
-import { FrameQueue } from './frame-queue.ts'
 import { toSink } from './snapshot-sink.ts'
 import type { WriteScheduler } from './write-scheduler.ts'
 
@@ -46,11 +45,13 @@ export async function sendSnapshot(
   }
 }
 
+/** Prefixes each frame with its length, and fills every chunk but the last, because each has a high fixed cost. */
 function lengthPrefixed(
   onProgress: () => void
 ): (source: AsyncIterable<Uint8Array>) => AsyncGenerator<Uint8Array, void, undefined> {
   return async function* (source) {
-    const queue = new FrameQueue()
+    let chunk = Buffer.allocUnsafe(CHUNK_BYTES)
+    let filledBytes = 0
     for await (const frame of source) {
       if (frame.length > SNAPSHOT_FRAME_SIZE_BYTES_MAX) {
         throw new Error(
@@ -58,12 +59,26 @@ function lengthPrefixed(
         )
       }
       onProgress()
-      queue.push(frame)
-      while (queue.bytes > 0) {
-        yield concatBytes(queue.take(CHUNK_BYTES))
-        onProgress()
+      const prefix = Buffer.allocUnsafe(FRAME_LENGTH_BYTES)
+      prefix.writeUInt32BE(frame.length)
+      for (let rest of [prefix, frame]) {
+        while (filledBytes + rest.length >= CHUNK_BYTES) {
+          const part = rest.subarray(0, CHUNK_BYTES - filledBytes)
+          if (filledBytes === 0) yield part
+          else {
+            chunk.set(part, filledBytes)
+            yield chunk
+            chunk = Buffer.allocUnsafe(CHUNK_BYTES)
+          }
+          onProgress()
+          filledBytes = 0
+          rest = rest.subarray(part.length)
+        }
+        chunk.set(rest, filledBytes)
+        filledBytes += rest.length
       }
     }
+    if (filledBytes > 0) yield chunk.subarray(0, filledBytes)
   }
 }
 

@@ -1,4 +1,6 @@
+import { randomBytes } from 'node:crypto'
 import { SNAPSHOT_FRAME_SIZE_BYTES_MAX } from '../../../protocols/index.ts'
+import { CHUNK_BYTES } from '../../../src/net/transport/backpressure.ts'
 import { expect, suite } from '../../harness.ts'
 import { slowness } from '../../slowness.ts'
 import { bytes, connect, pause, startTestNode, stopTestNodes, text, until } from './transport-helpers.ts'
@@ -107,6 +109,19 @@ suite('transport snapshots', ({ test, afterEach }) => {
     b.transport.snapshotClose(stream, 'too late')
     await pause(20)
     expect.is(b.of('snapshot-closed').length, 1)
+  })
+
+  test('frames arrive unchanged wherever they and their lengths end in a chunk', async () => {
+    const [a, b] = await pair()
+    const sizes = [CHUNK_BYTES - 4, CHUNK_BYTES - 6, 0, CHUNK_BYTES - 10, 3 * CHUNK_BYTES, 1, CHUNK_BYTES - 9]
+    const texts = sizes.map((size) => randomBytes(size).toString('hex').slice(0, size))
+    send(a, b, sourceOf(texts))
+    const stream = await opened(b)
+    for (const expected of texts) {
+      const input = await nextInput(b, stream)
+      expect.ok(input.kind === 'snapshot-frame' && text(input.payload) === expected, `${expected.length} bytes`)
+    }
+    expect.equal(await nextInput(b, stream), { kind: 'snapshot-closed', stream, error: undefined })
   })
 
   test('the receiver can confirm after the last frame without requesting more', async () => {
