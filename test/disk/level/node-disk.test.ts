@@ -5,7 +5,7 @@ import { MIB } from '../../../src/base/index.ts'
 import { KEY_PREFIX } from '../../../src/core/disk-format/index.ts'
 import { attempt } from '../../../src/disk/log/errors.ts'
 import { REFERRERS_RANGE } from '../../../src/disk/log/index.ts'
-import { DiskError } from '../../../src/ports/index.ts'
+import { DiskError, MultipartPut } from '../../../src/ports/index.ts'
 import { openNodeDisk } from '../../../src/disk/level/index.ts'
 import type { NodeDisk } from '../../../src/disk/level/index.ts'
 import { expect, skipped, suite } from '../../harness.ts'
@@ -73,6 +73,32 @@ suite('the log in real files', ({ test }) => {
     await write(disk, put('d', large('d')))
     await disk.close()
     expect.equal(await lettersOf(await open(directory)), ['a', 'b', 'd'])
+  })
+
+  test('small values are read together, in any order, and damage to one costs only itself', async () => {
+    const directory = temporaryDirectory()
+    const entries = Array.from({ length: 1500 }, (_, at) => ({
+      key: Buffer.from(`k${1000 + at}`),
+      value: randomBytes(at % 100 === 0 ? 3000 : 300)
+    }))
+    const before = await open(directory)
+    const shuffled = [...entries.slice(0, 1300), ...entries.slice(1300).reverse()]
+    await write(before, ...shuffled.map(({ key, value }) => new MultipartPut(key, [value])))
+    await before.close()
+    const bytes = readFileSync(firstSegment(directory))
+    bytes[bytes.indexOf(entries[50]!.value)]! ^= 1
+    writeFileSync(firstSegment(directory), bytes)
+    const disk = await open(directory)
+    const view = disk.readView()
+    const found = (await Array.fromAsync(view.range(ALL, MIB, true))).flat()
+    view.close()
+    await disk.close()
+    expect.is(found.length, entries.length)
+    const wrong = found.filter(({ value }, at) => !entries[at]!.value.equals(value))
+    expect.equal(
+      wrong.map(({ key, damage }) => [text(key), damage !== undefined]),
+      [['k1050', true]]
+    )
   })
 
   test('before the tail, a damaged value costs only itself, and a damaged header or a missing file is rejected by name', async () => {
