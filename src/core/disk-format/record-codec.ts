@@ -1,13 +1,13 @@
 import { DecodeError, Reader, Writer } from '../../base/index.ts'
 import { decode, type MessageCodec } from '../../../protocols/disk/index.ts'
 import { describeKey } from './key-parser.ts'
-import { CHECKSUM_BYTES, extendChecksum, fillInChecksum, verifiedPayload } from './checksum.ts'
+import { CHECKSUM_BYTES, extendChecksum, fillInChecksum, verifyChecksum } from './checksum.ts'
 
 const CHECKSUM_PLACE = new Uint8Array(CHECKSUM_BYTES)
 
 /** Encodes a record with its checksum, without an intermediate copy. */
-export function encodeWithChecksum(key: Uint8Array, write: (writer: Writer) => void): Buffer {
-  const writer = new Writer().raw(CHECKSUM_PLACE)
+export function encodeWithChecksum(key: Uint8Array, write: (writer: Writer) => void, capacity?: number): Buffer {
+  const writer = new Writer(capacity).raw(CHECKSUM_PLACE)
   write(writer)
   return fillInChecksum(key, writer.finish())
 }
@@ -32,9 +32,9 @@ export function encodeInParts(key: Uint8Array, write: (writer: Writer) => void):
 
 /** Checks a record's checksum and reads its fields. @throws {DecodeError} with the key in its message */
 export function decodeWithChecksum<Value>(key: Uint8Array, record: Uint8Array, read: (reader: Reader) => Value): Value {
-  const payload = verifiedPayload(key, record)
+  verifyChecksum(key, record)
   try {
-    return read(new Reader(payload))
+    return read(new Reader(record, CHECKSUM_BYTES))
   } catch (error) {
     if (error instanceof DecodeError) throw new DecodeError(`${describeKey(key)}: ${error.message}`, { cause: error })
     throw error

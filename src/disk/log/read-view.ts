@@ -14,7 +14,7 @@ import { loadSync, ValueLoader } from './loader.ts'
 import type { FrozenMemtable } from './memtable.ts'
 import { divideAfter, readMerged } from './range-reads.ts'
 import type { RangesDone } from './range-reads.ts'
-import { isReference, loadedSizeOf } from './reference.ts'
+import { isReference } from './reference.ts'
 
 /**
  * Returns what is stored for a key, in the memtable or else in the database: the value itself, or a reference to the
@@ -93,8 +93,9 @@ export class LogReadView implements ReadView {
         const loader = new ValueLoader(this.#files)
         const chunk: DiskEntry[] = []
         for (let sizeBytes = 0; at < stored.length && sizeBytes <= chunkBytes; at++) {
-          sizeBytes += loadedSizeOf(stored[at]!)
-          chunk.push(loader.entry(stored[at]!))
+          const entry = loader.entry(stored[at]!)
+          sizeBytes += entry.key.length + entry.value.length
+          chunk.push(entry)
         }
         const error = await new Promise<DiskError | undefined>((resolve) => {
           this.#load(loader, resolve)

@@ -2,7 +2,7 @@
  * Encodes and decodes references. If a value's bytes are in segment files, the database stores a reference to them in
  * place of the value.
  */
-import { Reader } from '../../base/index.ts'
+import { Reader, unlessUndecodable, type Writer } from '../../base/index.ts'
 import { decodeWithChecksum, encodeWithChecksum } from '../../core/disk-format/index.ts'
 import type { Damage, DiskEntry, ValueHead } from '../../ports/index.ts'
 import { attempt, decodeOrCorrupt } from './errors.ts'
@@ -39,14 +39,19 @@ const MARK_AT = 4
 
 export const isReference = (stored: Uint8Array): boolean => stored.length > MARK_AT && stored[MARK_AT] === MARK
 
-export const encodeReference = (key: Uint8Array, chunks: readonly Chunk[]): Buffer =>
-  encodeWithChecksum(key, (writer) => {
+/** Enough for a value's head and one extent. Unused bytes stay in memory with the reference, until a checkpoint. */
+const USUAL_BYTES = 48
+
+export function encodeReference(key: Uint8Array, chunks: readonly Chunk[]): Buffer {
+  const write = (writer: Writer): void => {
     writer.varint(MARK)
     for (const chunk of chunks) {
       if (isExtent(chunk)) writer.uint(2, chunk.segment).varint(chunk.offset).varint(chunk.length).varint(chunk.crc)
       else writer.bytes(1, chunk)
     }
-  })
+  }
+  return encodeWithChecksum(key, write, USUAL_BYTES)
+}
 
 /** Decodes a stored value into chunks, whether it is a reference or not. @throws {DiskError} */
 export function decodeChunks({ key, value }: DiskEntry): Chunk[] {
@@ -59,7 +64,7 @@ export function decodeChunks({ key, value }: DiskEntry): Chunk[] {
  * encoded, or is in a verified log record.
  */
 export const trustedExtentsOf = (reference: Uint8Array): Extent[] =>
-  readChunks(new Reader(reference.subarray(MARK_AT))).filter(isExtent)
+  readChunks(new Reader(reference, MARK_AT)).filter(isExtent)
 
 function readChunks(reader: Reader): Chunk[] {
   const chunks: Chunk[] = []
@@ -75,21 +80,13 @@ function readChunks(reader: Reader): Chunk[] {
 }
 
 /**
- * Like `decodeChunks`, but does not throw: a damaged reference is returned as one chunk of plain bytes. `ValueLoader`
- * reports the damage when the value is loaded.
- */
-function chunksOrBytes(stored: DiskEntry): Chunk[] {
-  const chunks = attempt(() => decodeChunks(stored))
-  return Array.isArray(chunks) ? chunks : [stored.value]
-}
-
-/**
  * A large value may be stored with its first bytes (its head) in LevelDB and the rest in a segment file. For such a
  * value, returns the head and the size of the rest. Otherwise undefined.
  */
 function headOf(stored: DiskEntry): ValueHead | undefined {
   if (!isReference(stored.value)) return undefined
-  const [head, ...rest] = chunksOrBytes(stored)
+  const chunks = attempt(() => decodeChunks(stored)) // `ValueLoader` reports damage when the value is loaded
+  const [head, ...rest] = Array.isArray(chunks) ? chunks : []
   return head === undefined || isExtent(head) || rest.length === 0 ? undefined : { head, restBytes: sizeOf(rest) }
 }
 
@@ -108,5 +105,8 @@ export function describeDamage(stored: DiskEntry, reason: string): Damage {
   return head === undefined ? { key: stored.key, reason, bytes: stored.value } : { key: stored.key, reason, head }
 }
 
-export const loadedSizeOf = (entry: DiskEntry): number =>
-  entry.key.length + (isReference(entry.value) ? sizeOf(chunksOrBytes(entry)) : entry.value.length)
+/** Only for limiting a read, so the reference is not verified: `ValueLoader` does that. */
+export function loadedSizeOf({ key, value }: DiskEntry): number {
+  const chunks = isReference(value) ? unlessUndecodable(() => readChunks(new Reader(value, MARK_AT))) : undefined
+  return key.length + (chunks === undefined ? value.length : sizeOf(chunks))
+}
