@@ -19,7 +19,7 @@ import type { Cluster } from './cluster.ts'
 import { BackupError } from './errors.ts'
 import { keyName } from './lost-keys.ts'
 import type { KeyName } from './lost-keys.ts'
-import { countKeys } from './pages.ts'
+import { hasCollections } from './pages.ts'
 import type { BlockOutcome } from './rejected-blocks.ts'
 
 /** Sending begins at `min`, and `add` waits at `max`. More gives fewer blocks, each as costly as a transaction. */
@@ -42,7 +42,6 @@ const BLOCK_MAX = {
 const NO_BYTES = Buffer.alloc(0)
 
 const isSinglePart = ({ part }: NewKey): boolean => part === undefined || (part.number === 0 && part.isLast)
-const hasCollections = (keys: Buffer): boolean => countKeys(keys, ({ part }) => part !== undefined) > 0
 
 /** A key to write. `value: undefined` deletes it, which requires the writer's `replace` option. */
 export type NewKey = Omit<SavedKey, 'bucket'>

@@ -36,12 +36,17 @@ export type Chain = readonly Backup[]
 export const resumedWarning = (name: string): string =>
   `warning: ${name} was resumed, so it is not of one point in time, and may have half of a transaction across partitions`
 
+/** Gets the pages of a full backup while it is verified, which saves reading it again. */
+type PageTap = (page: Buffer) => void
+
 /** Reads and verifies a file to its end. @throws {BackupError} */
-export async function checkFile(input: OpenFile, observer: ProgressObserver): Promise<Backup> {
+export async function checkFile(input: OpenFile, observer: ProgressObserver, tap?: PageTap): Promise<Backup> {
   const reader = new BackupReader(input)
   const { size } = await input.file.stat()
-  for await (const _ of reader.pages())
+  for await (const page of reader.pages()) {
+    if (reader.header?.base === undefined) tap?.(page)
     observer.progress(`checking ${input.name}`, reader.mark.sizeBytes, size, 'bytes')
+  }
   const { header, sections, format, hasOtherHash } = reader
   const { sizeBytes, checksum } = reader.mark
   const sum = (field: 'keys' | 'records'): number => sections.reduce((total, section) => total + section[field], 0)
@@ -61,8 +66,8 @@ export async function checkFile(input: OpenFile, observer: ProgressObserver): Pr
 }
 
 /** Like `checkFile`, but closes an increment: a chain may have thousands. `openChainKeys` opens it again. */
-async function checkLinkFile(input: OpenFile, observer: ProgressObserver): Promise<Backup> {
-  const backup = await checkFile(input, observer)
+async function checkLinkFile(input: OpenFile, observer: ProgressObserver, tap?: PageTap): Promise<Backup> {
+  const backup = await checkFile(input, observer, tap)
   if (backup.header.base !== undefined && backup.format > 2 && backup.path !== undefined) await backup.file.close()
   return backup
 }
@@ -71,10 +76,11 @@ async function checkLinkFile(input: OpenFile, observer: ProgressObserver): Promi
 export async function openChain(
   files: BackupFileManager,
   paths: readonly string[],
-  observer: ProgressObserver
+  observer: ProgressObserver,
+  tap?: PageTap
 ): Promise<Chain> {
   const given: Backup[] = []
-  for (const path of paths) given.push(await checkLinkFile(await files.input(path), observer))
+  for (const path of paths) given.push(await checkLinkFile(await files.input(path), observer, tap))
   return await completeChain(files, given, observer)
 }
 

@@ -39,6 +39,8 @@ export function countKeys(page: Buffer, isCounted: (cursor: SavedKeyCursor) => b
   return count
 }
 
+export const hasCollections = (page: Buffer): boolean => countKeys(page, ({ part }) => part !== undefined) > 0
+
 /** Reads a stream of pages of encoded keys in chunks, each ending at a given bucket. */
 export class PageCursor {
   readonly #source: AsyncIterator<Buffer>

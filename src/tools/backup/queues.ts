@@ -16,6 +16,7 @@ import type { Cluster } from './cluster.ts'
 import { BackupError } from './errors.ts'
 import { keyName } from './lost-keys.ts'
 import type { KeyName } from './lost-keys.ts'
+import { hasCollections } from './pages.ts'
 import type { ProgressObserver } from './progress.ts'
 
 const CONCURRENCY = 16
@@ -52,7 +53,7 @@ export class SavedQueues {
 
   /** Takes the backup's pages, in order. */
   scan(page: Buffer): void {
-    if (!page.includes('queue:') && !page.includes(BULLMQ_FIELD)) return
+    if (!hasCollections(page) || (!page.includes('queue:') && !page.includes(BULLMQ_FIELD))) return
     for (const { database, key, value, part } of decodeSavedKeys(page)) {
       if (part?.type !== 'hash') continue
       const text = keyText(key)

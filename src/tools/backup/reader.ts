@@ -230,7 +230,7 @@ export class BackupReader {
     const offset = position - this.#buffered.position
     if (offset >= 0 && offset + sizeBytes <= this.#buffered.bytes.length)
       return this.#buffered.bytes.subarray(offset, offset + sizeBytes)
-    const bytes = Buffer.allocUnsafe(Math.max(READ_BYTES_MIN, sizeBytes))
+    const bytes = Buffer.allocUnsafe(Math.max(READ_BYTES_MIN, sizeBytes + BLOCK_HEAD_BYTES)) // with the next head
     let filled = 0
     while (filled < sizeBytes) {
       const { bytesRead } = await this.#input.file

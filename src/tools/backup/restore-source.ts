@@ -58,7 +58,16 @@ export async function openSource(
 ): Promise<Source> {
   const { replace, selection = {} } = request
   const { paths, newest } = await choosePaths(files, request)
-  const chain = await openChain(files, paths, observer).catch((cause: unknown) => {
+  let [queues, keyCount, sizeBytes, hasParts] = [new SavedQueues(), 0, 0, false]
+  const survey = (page: Buffer): void => {
+    queues.scan(page)
+    sizeBytes += page.length
+    keyCount += countKeys(page, (at) => {
+      hasParts ||= at.part?.isLast === false
+      return (at.part?.number ?? 0) === 0 && isSelected(selection, at)
+    })
+  }
+  const chain = await openChain(files, paths, observer, survey).catch((cause: unknown) => {
     if (paths === request.paths) throw cause
     throw new BackupError(`${messageOf(cause)}\n"gokeydb verify" lists the intact points, and --at chooses one`, {
       cause
@@ -68,16 +77,13 @@ export async function openSource(
   if (isResumed) observer.note(resumedWarning(name))
   const stored = await openCheckedKeys(files, chain, observer)
   const all = chain.some(({ hasOtherHash }) => hasOtherHash) ? await rehash(files, stored()) : stored
-  const queues = new SavedQueues()
-  let [keyCount, sizeBytes, hasParts] = [0, 0, false]
-  for await (const page of all()) {
-    queues.scan(page)
-    sizeBytes += page.length
-    keyCount += countKeys(page, (at) => {
-      hasParts ||= at.part?.isLast === false
-      return (at.part?.number ?? 0) === 0 && isSelected(selection, at)
-    })
-    observer.progress('selecting', keyCount, Infinity, 'keys')
+  // Unless the keys are exactly those of one file, they are surveyed again.
+  if (chain.length > 1 || all !== stored) {
+    ;[queues, keyCount, sizeBytes, hasParts] = [new SavedQueues(), 0, 0, false]
+    for await (const page of all()) {
+      survey(page)
+      observer.progress('selecting', keyCount, Infinity, 'keys')
+    }
   }
   const queueChoice = request.queues ?? (replace ? 'replace' : 'add')
   // A backup may have the staged keys of an unfinished restore. They would mix with those that this one stages.
@@ -86,9 +92,10 @@ export async function openSource(
     queues.stagedOf(saved) === undefined &&
     (queueChoice !== 'keep' || !(queues.ownOf(saved) || queues.isInBullmq(saved)))
   const isPartial = request.selection !== undefined
+  const mayHaveQueue = (page: Buffer): boolean => queues.own.size + queues.bullmq.size > 0 && page.includes('queue:')
   async function* pages(): Pages {
     for await (const page of all())
-      yield isPartial || page.includes('queue:') ? encodeSavedKeys(decodeSavedKeys(page).filter(isWanted)) : page
+      yield isPartial || mayHaveQueue(page) ? encodeSavedKeys(decodeSavedKeys(page).filter(isWanted)) : page
   }
   // With `replace`, a wrong file or selection would only delete keys.
   if (isPartial && keyCount === 0)
