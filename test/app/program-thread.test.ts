@@ -68,7 +68,7 @@ suite('the thread for long programs', ({ test }) => {
 
   for (const [what, bytesMax] of [
     ['its own', 40 * MIB],
-    ["V8's", 2 * MIB] // with less, a thread of Node.js 22 cannot start
+    ["V8's", 2 * MIB]
   ] as const)
     test(`undoes only the step that exceeds ${what} limit on memory`, async () => {
       const text = "local value = ('x'):rep(1e5) for i = 1, 1e5 do redis.call('set', i, value) end"
@@ -83,7 +83,8 @@ suite('the thread for long programs', ({ test }) => {
 
   test('ends a large step, but no small one, if the node has no memory left', async () => {
     if (anonymousMemoryBytes() === undefined) return skipped('the memory of the process is not known here')
-    const options = { processBytesMax: 32 * MIB }
+    // A step is small up to a quarter of `bytesMax`, and a thread that has loaded the sources already uses 20 MiB.
+    const options = { processBytesMax: 32 * MIB, bytesMax: 128 * MIB }
     expect.match((await runScript(HOLDING, options)).reply, /^-LIMIT .* than its master has left/)
     expect.is((await runScript('for _ = 1, 1e6 do end return 1', options)).reply, ':1\r\n')
   })
