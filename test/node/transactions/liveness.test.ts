@@ -94,7 +94,7 @@ suite('constant locks', ({ test }) => {
     const world = await startPartitioned('a')
     const words = [
       'eval',
-      "for i = 1, 6 do redis.call('setrange', KEYS[1], 1e6, i) end redis.call('del', KEYS[1])",
+      "for i = 1, 6 do redis.call('setrange', KEYS[1], 1e6, i) redis.call('get', KEYS[1]) end redis.call('del', KEYS[1])",
       '2',
       K0,
       K1
