@@ -51,6 +51,16 @@ suite('TestClock', ({ test }) => {
     }
   })
 
+  test('a listing or a count right after an advance has no expired key', async () => {
+    const clock = new TestClock(START_MS)
+    await using db = await open({ clock })
+    for (let round = 0; round < 40; round++) {
+      await db.set('a', '1', { ttl: 1000 })
+      await clock.advance(round % 2 === 0 ? 1000 : 3000)
+      expect.is(round % 2 === 0 ? (await Array.fromAsync(db.keys())).length : await db.count(), 0)
+    }
+  })
+
   test('one clock serves several stores and their workers, also while they open and after one has closed', async () => {
     const clock = new TestClock(0)
     const opening = Promise.all([open({ clock }), open({ clock })])

@@ -75,11 +75,13 @@ export class QueryExecutor {
   }
 
   #count(
-    { machine: { counts }, timeMs }: RequestQueue,
+    { machine: { counts }, reads, timeMs }: RequestQueue,
     work: PendingRead,
     { database, buckets, listsDatabases }: CountQuery,
-    { ageMsMax }: ReadMoment
+    { isLocal, ageMsMax }: ReadMoment
   ): void {
+    // Counts go by the logged time, which a test clock may just have left far behind.
+    if (!isLocal && this.#node.time.testTimeMs !== undefined && reads.pageWaitsForTime(work, counts.timeMs + 1)) return
     work.settle({
       kind: 'query',
       result: {

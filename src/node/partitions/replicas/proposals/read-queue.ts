@@ -294,7 +294,9 @@ export class ReadQueue {
    */
   pageWaitsForTime(work: PendingRead, firstExpiryMs: number): boolean {
     if (firstExpiryMs === Infinity || work.isTimeLogged === true) return false
-    if (this.#limits.services.time.isKnown && firstExpiryMs + SCAN_OVERDUE_MS_MAX > this.#queue.timeMs) return false
+    const { isKnown, testTimeMs } = this.#limits.services.time
+    const overdueMsMax = testTimeMs === undefined ? SCAN_OVERDUE_MS_MAX : 0 // a test clock promises exact reads
+    if (isKnown && firstExpiryMs + overdueMsMax > this.#queue.timeMs) return false
     this.#expiryBarrier.add(work)
     return true
   }
