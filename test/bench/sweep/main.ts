@@ -66,7 +66,7 @@ const command = new Command('npm run bench -- sweep')
   .description('Times every feature beside its peers, in alternating rounds, and lists the worst ratio first.')
   .argument('[part...]', 'default: all')
   .addOption(
-    new Option('--headline', 'a selection for about eight minutes').implies({ partitions: ['auto'], seconds: 0.07 })
+    new Option('--headline', 'a selection for about seven minutes').implies({ partitions: ['auto'], seconds: 0.07 })
   )
   .option('--only <pattern>', 'the rows whose family and title match this regular expression, in any case', pattern)
   .option('--list', 'prints the rows, and times nothing')
