@@ -13,7 +13,7 @@ export interface WallClock {
 }
 
 /** A node's one estimate of the time, for all its partitions. `ClusterTime` implements this interface. */
-export interface TimeEstimate {
+export interface TimeEstimate extends Pick<WallClock, 'testTimeMs'> {
   /**
    * Whether enough members' clocks have been sampled to rule out that a minority of wrong clocks decides the estimate.
    * While this is false, `timeMs` is only a guess: a master must not log it, because logged time never goes back, and
