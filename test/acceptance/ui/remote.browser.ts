@@ -17,6 +17,8 @@ if (outside !== undefined) {
 } else {
   ip('link', 'set', 'lo', 'up')
   const machine = await NamespaceMachine.make(1)
+  // Link-local addresses become valid after a second or two, and Chromium aborts its requests when an address changes.
+  ip('-6', 'address', 'flush', 'scope', 'link')
   const certificate = issue('node', { hosts: [machine.controlAddress] })
 
   browserSuite('the web UI from another machine', ({ before, after, test }, open) => {
