@@ -8,7 +8,7 @@ import type { StoredValue } from './types.ts'
 const EDIT_BYTES = 16 * 1024
 const NO_BYTES = new Uint8Array(0)
 
-/** A large string after patches, whose bytes are put together only when `value` is read (`PATCHES.md`). */
+/** A large string after patches, which is materialized only when `value` is read (`PATCHES.md`). */
 export class PatchedString implements StoredValue {
   readonly revision: Revision
   declare readonly expiresAtMs?: number
@@ -51,7 +51,7 @@ export class PatchedString implements StoredValue {
     return new PatchedString(bytes, text === original ? edited : text, revision, expiresAtMs)
   }
 
-  /** Reads parts of a value that is in memory, without putting a patched one together. */
+  /** Reads parts of a value that is in memory, without materializing a patched one. */
   static slicerOf(stored: StoredValue): TextSlicer {
     const text = stored instanceof PatchedString ? stored.#text : undefined
     return text === undefined ? slicerOfBytes(stored.value) : (start, end) => text.slice(start, end)

@@ -67,7 +67,7 @@ class GuardedConnection extends WrappedConnection {
   }
 
   /**
-   * Sends the bytes as one buffer, because @libp2p/tcp makes a system call for each buffer, and Noise uses three for a
+   * Sends the bytes as one buffer, because @libp2p/tcp calls `socket.write` for each buffer, and Noise uses three for a
    * message. If the connection is closing, the bytes are dropped silently: an error would reset the connection, and
    * earlier bytes might be lost.
    */
