@@ -54,10 +54,16 @@ suite('TestClock', ({ test }) => {
   test('a listing or a count right after an advance has no expired key', async () => {
     const clock = new TestClock(START_MS)
     await using db = await open({ clock })
-    for (let round = 0; round < 40; round++) {
+    const list = async () => (await Array.fromAsync(db.keys())).length
+    for (const [read, ms] of [
+      [list, 1000],
+      [() => db.count(), 3000]
+    ] as const) {
       await db.set('a', '1', { ttl: 1000 })
-      await clock.advance(round % 2 === 0 ? 1000 : 3000)
-      expect.is(round % 2 === 0 ? (await Array.fromAsync(db.keys())).length : await db.count(), 0)
+      expect.is(await read(), 1)
+      // In one tick, so that the read arrives before the reaper has logged the new time.
+      const [, count] = await Promise.all([clock.advance(ms), read()])
+      expect.is(count, 0)
     }
   })
 
