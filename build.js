@@ -10,7 +10,9 @@ import fs from 'node:fs'
 const { npm_config_global, npm_config_location, npm_config_install_links, npm_execpath } = process.env
 if ((npm_config_global === 'true' || npm_config_location === 'global') && !fs.existsSync('node_modules/esbuild')) {
   if (npm_config_install_links !== 'true')
-    throw new Error('To install gokeydb globally from a git URL, add --install-links. Or install the archive of "npm pack".')
+    throw new Error(
+      'To install gokeydb globally from a git URL, add --install-links. Or install the archive of "npm pack".'
+    )
   const flags = ['--global=false', '--location=project', '--prefix=.', '--include=dev', '--ignore-scripts']
   execFileSync(process.execPath, [npm_execpath, 'ci', ...flags], { stdio: 'inherit' })
 }
