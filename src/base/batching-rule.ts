@@ -31,6 +31,7 @@ export class BatchingRule {
   #inFlightCount = 0
   /** The clients of the newest batch that have their response, and have not sent another request. */
   #returningCount = 0
+  /** When the newest batch got its latest response, once most have arrived. Infinity until then. */
   #finishedAtMs = Infinity
   /** Whether a request has arrived or finished since the last call of `isDue`. */
   #hasProgress = false
@@ -47,11 +48,6 @@ export class BatchingRule {
   /** How many requests of the newest batch have no response yet. */
   get inFlightCount(): number {
     return this.#inFlightCount
-  }
-
-  /** When the newest batch got its latest response, once most have arrived. Infinity until then. */
-  get finishedAtMs(): number {
-    return this.#finishedAtMs
   }
 
   /** When `isDue` must be called again, or Infinity if no request waits. A time in the past means in the next turn. */
@@ -98,17 +94,9 @@ export class BatchingRule {
     this.#finishedAtMs = Infinity
   }
 
-  /**
-   * Lets a new request skip the wait if there are too few clients. It then counts as part of the newest batch.
-   * @returns false if the request has to wait
-   */
-  tryBypass(): boolean {
-    const returningCount = Math.max(0, this.#returningCount - 1)
-    if (this.#waitingCount > 0 || 1 + this.#inFlightCount + returningCount >= this.#options.clientCountMin) return false
-    this.#returningCount = returningCount
-    this.#batchSize = ++this.#inFlightCount
-    this.#finishedAtMs = Infinity
-    return true
+  /** Stops waiting for one client of the newest batch, because its next request has gone another way. */
+  leave(): void {
+    this.#returningCount = Math.max(0, this.#returningCount - 1)
   }
 
   /** Counts the responses to `count` requests of the newest batch. */

@@ -49,6 +49,11 @@ export class RoutingBatcher<Request extends BatchedRequest> {
     this.#rule.setWaiting(this.#waiting.push(request), waitMsMax, nowMs)
   }
 
+  /** See `BatchingRule.leave`. */
+  leave(): void {
+    this.#rule.leave()
+  }
+
   /** To be called when a request that `take` has returned gets its response from a partition or a node. */
   finish(request: Request, destination: unknown, nowMs: number): void {
     this.#queueing.add(destination, nowMs - request.batchedAtMs, nowMs)

@@ -78,20 +78,13 @@ suite('the batching rule', ({ test }) => {
     expect.ok(isDueWith(rule, 1, 26))
   })
 
-  test('lets a lone client bypass the wait every time, and further ones up to the minimum', () => {
+  test('does not wait for clients whose next requests have gone another way', () => {
     const rule = new BatchingRule(OPTIONS)
-    for (let nowMs = 0; nowMs < 10; nowMs++) {
-      expect.ok(rule.tryBypass())
-      rule.finish(1, nowMs)
-    }
-    expect.equal([rule.tryBypass(), rule.tryBypass(), rule.tryBypass(), rule.tryBypass()], [true, true, true, false])
-    expect.not(isDueWith(rule, 1, 10))
-    expect.is(rule.nextDeadlineMs, 10 + WAIT_MS_MAX, 'it waits for the three in flight')
-  })
-
-  test('lets no request bypass a waiting one', () => {
-    const rule = new BatchingRule(OPTIONS)
-    rule.setWaiting(1, WAIT_MS_MAX, 0)
-    expect.not(rule.tryBypass())
+    expect.ok(isDueWith(rule, 10, 0))
+    rule.begin()
+    rule.finish(10, 1)
+    expect.not(isDueWith(rule, 6, 1))
+    for (let left = 4; left > 0; left--) rule.leave()
+    expect.ok(rule.isDue(1))
   })
 })

@@ -111,9 +111,8 @@ export function createStore(
     busyPartitions,
     submit(nowMs) {
       blocked.sendClaims()
-      batcher.flush(nowMs)
       transactions.beforeRouting()
-      gateway.route(nowMs)
+      gateway.route(batcher.combine(gateway.batches.take(nowMs)), nowMs)
       replicas.queues.submit(nowMs)
       transactions.submit()
     },

@@ -10,15 +10,10 @@ import { startGrownCluster } from '../scaling-world.ts'
 
 type Call = string | { readonly step: ProgramStep; readonly requester?: Requester }
 
-/**
- * Sends Redis commands to node `at` so that the node batches them. It does not batch the first seven concurrent
- * commands, so seven dummy commands are sent first. The returned array fills as replies arrive.
- */
+/** Sends Redis commands to node `at` in one turn, so that it batches them. The returned array fills as replies arrive. */
 function sendBatched(world: World, at: string, calls: readonly Call[]): Array<Reply | undefined> {
   const { store } = world.node(at).driver!
   const replies = calls.map((): Reply | undefined => undefined)
-  for (let left = 7; left > 0; left--)
-    store.run({ database: 1, protocol: 2, steps: [stepOf(['lpop', 'none'])] }, OPTIONS, () => {})
   for (const [index, call] of calls.entries()) {
     const { step, requester } =
       typeof call === 'string' ? { step: stepOf(call.split(' ')), requester: undefined } : call
@@ -63,6 +58,33 @@ suite('batched commands', ({ test }) => {
     const sentUs = world.events.nowUs
     expect.is(await run(world, 'a', 'lpush', 'q', 'x'), 501)
     expect.ok(arrivalsUs.at(-1)! - sentUs < 1000)
+  })
+
+  test('clients that alternate between kinds of writes wait for no timer', async () => {
+    const world = await startGrownCluster('alternating', 'a', 1)
+    const { driver } = world.node('a')
+    const kinds: Record<string, (key: string, done: () => void) => void> = {
+      set: (key, done) => driver!.write({ op: 'set', key: Buffer.from(key), value: Buffer.from('1') }, OPTIONS, done),
+      incr: (key, done) => driver!.store.run({ database: 0, protocol: 2, steps: [stepOf(['incr', key])] }, OPTIONS, done)
+    }
+    /** The virtual time for 20 writes of each of 16 clients, the first `shifted` of which begin with the second kind. */
+    const elapsedUs = async (cycle: string[], shifted: number): Promise<number> => {
+      const beganUs = world.events.nowUs
+      let [openCount, endedUs] = [16, 0]
+      const write = (client: number, at: number): void => {
+        if (at === 20) return void (--openCount, (endedUs = world.events.nowUs))
+        const kind = cycle[(at + Number(client < shifted)) % cycle.length]!
+        kinds[kind]!(`k${client}`, () => world.events.after(20 + 10 * client, () => write(client, at + 1)))
+      }
+      for (let client = 0; client < 16; client++) write(client, 0)
+      expect.ok(await world.until(() => openCount === 0, 10_000))
+      return endedUs - beganUs
+    }
+    const pureUs = await elapsedUs(['incr'], 0)
+    for (const shifted of [0, 5]) {
+      const mixedUs = await elapsedUs(['incr', 'set'], shifted)
+      expect.ok(mixedUs < 1.3 * pureUs, `${mixedUs} µs with ${shifted} shifted clients, and ${pureUs} µs with one kind`)
+    }
   })
 
   test('a full disk or log rejects only the commands that add something', async () => {

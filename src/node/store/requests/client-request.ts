@@ -43,7 +43,8 @@ export interface BatchedPrograms {
 }
 
 /** The content of a request: a `write`, a `query`, or else a plain get of `key`. */
-export type RequestContent = Pick<ClientRequest, 'key' | 'bucket' | 'write' | 'query' | 'consistency'>
+export type RequestContent = Pick<ClientRequest, 'key' | 'bucket' | 'write' | 'query' | 'consistency'> &
+  Partial<Pick<ClientRequest, 'isCombinable'>>
 
 /** What a request needs from the gateway, which routes it. */
 export interface RequestOwner {
@@ -156,6 +157,9 @@ export class ClientRequest implements PendingRead, PendingWrite {
    */
   batch = 0
   batchedAtMs = 0
+  isBatched = false
+  /** Whether this is a program that can be sent as one write with those of other clients. */
+  readonly isCombinable: boolean
   /** For a read served by this node's replica: the master that provides the read index. */
   readMaster: MemberId | undefined
   attempts = 0
@@ -184,6 +188,7 @@ export class ClientRequest implements PendingRead, PendingWrite {
     this.write = content.write
     this.query = content.query
     this.consistency = content.consistency
+    this.isCombinable = content.isCombinable === true
     this.deadlineMs = init.deadlineMs
     this.timeoutMs = init.timeoutMs
     this.sequence = init.sequence
@@ -220,10 +225,6 @@ export class ClientRequest implements PendingRead, PendingWrite {
 
   get isCancelled(): boolean {
     return this.stage === 'done' || (this.isOld && this.requester?.hasLeft?.() === true)
-  }
-
-  get isBatched(): boolean {
-    return this.batch > 0
   }
 
   /** Whether the request is a blocking command's wait for an element. Only a master accepts such a request. */

@@ -232,29 +232,17 @@ export class Gateway implements RequestOwner {
     if (request.stage !== 'done') this.#finish(request, { kind: 'failed', detail })
   }
 
-  /**
-   * Accepts a program from a client, but holds it back so that it can be batched with others. It is not routed until
-   * `release` or `sendBatch` is called.
-   * @returns the pending request, or undefined if the program was rejected
-   */
-  hold(
+  /** Like `command`, for a program that may become a member of a batch (`sendBatch`). */
+  call(
     program: Program,
     options: RequestOptions,
     callback: (result: CommandResponse | ProgramResponse) => void,
     nowMs: number
-  ): ClientRequest | undefined {
-    const write = { op: 'program', program } as const
-    const content = {
-      key: NO_KEY,
-      bucket: program.bucket,
-      write,
-      query: undefined,
-      consistency: 'linearizable'
-    } as const
-    const request = this.#admit(content, options, callback, nowMs)
-    const unqueued = request && this.#idle.pop()
-    assert(unqueued === request, 'an admitted program is the last idle request')
-    return request
+  ): void {
+    const [{ bucket }, write] = [program, { op: 'program', program } as const]
+    const consistency = 'linearizable'
+    this.#admit({ key: NO_KEY, bucket, write, query: undefined, consistency, isCombinable: true }, options, callback, nowMs)
+    this.#rerouted = true
   }
 
   /**
@@ -288,6 +276,7 @@ export class Gateway implements RequestOwner {
     )
     if (request === undefined) return
     request.programBatch = batch
+    request.isBatched = true
     for (const member of batch.members) member.batchedIn = request
   }
 
@@ -360,8 +349,9 @@ export class Gateway implements RequestOwner {
   /**
    * Routes waiting requests, and fails those whose deadline has passed. Called once per turn, before waiting writes go
    * into the logs.
+   * @param due the requests from `batches.take` that are to be sent by themselves
    */
-  route(nowMs: number): void {
+  route(due: readonly ClientRequest[], nowMs: number): void {
     this.#nowMs = nowMs
     this.#rerouted = false
     if (!this.hasWork && this.#idle.length === 0) return
@@ -371,7 +361,7 @@ export class Gateway implements RequestOwner {
       else this.#abort(request, 'the deadline passed')
     })
     this.#resend(nowMs)
-    this.batches.take(this.#idle, nowMs)
+    for (const request of due) this.#idle.push(request)
     const waiting = this.#unrouted.take(nowMs)
     if (this.#idle.length === 0 && waiting.length === 0) {
       this.hasWork = !this.#deadlines.isEmpty || this.#unrouted.count + this.batches.waitingCount > 0
