@@ -194,7 +194,7 @@ suite('ListingCache', ({ test }) => {
     cache.fill(cachedRange, { keys: [], after: undefined })
   }
   const isKept = (cache: ListingCache, key: string): boolean =>
-    cache.find(subject, spanOf({ prefix: Buffer.from(key) }), 'last') !== undefined
+    cache.find(subject, spanOf({ prefix: Buffer.from(key) })) !== undefined
 
   test('has exactly the keys of its span, whatever is written while the disk is read and afterwards', () => {
     const random = new Prng('stretches')
@@ -222,17 +222,35 @@ suite('ListingCache', ({ test }) => {
       const cachedRange = cache.begin({ ...subject, reverse }, span, random.below(5000))
       const [found, count] = [within(span), 1 + random.below(60)]
       change(round % 10 < 2 ? 300 : 20)
-      expect.is(cache.find(cachedRange.subject, span, 'last'), undefined)
+      expect.is(cache.find(cachedRange.subject, span), undefined)
       cache.fill(cachedRange, { keys: found.slice(0, count), after: found[count - 1]?.key })
       for (; random.below(6) > 0; change(10)) {
         const requested = spanAfter(span, sometimes(random, anyKey(random)), reverse)
-        if (cache.find(cachedRange.subject, requested, 'last') === undefined) continue
+        if (cache.find(cachedRange.subject, requested) === undefined) continue
         const { keys, end } = cache.read(cachedRange, requested, all, 0)
         expect.is(
           shown(keys),
           shown(within(requested).filter(({ key }) => end === 'span' || has(cachedRange.span, key)))
         )
       }
+    }
+  })
+
+  test('keeps thousands of overlapping ranges, and gives a write to each that has its key', () => {
+    const random = new Prng('many ranges')
+    const cache = new ListingCache(1e8, new Timers())
+    const writeBuffer = new WriteBuffer(0, cache)
+    const keyAt = (number: number): Buffer => Buffer.from(String(number).padStart(5, '0'))
+    const spans = Array.from({ length: 2000 }, () => {
+      const from = random.below(20_000)
+      return { from: keyAt(from), to: keyAt(from + 1 + random.below(random.below(50) === 0 ? 500 : 10)) }
+    })
+    for (const span of spans) cache.fill(cache.begin(subject, span, 1e6), { keys: [], after: undefined })
+    const written = Array.from({ length: 3000 }, (_, at) => keyAt(7 * at))
+    for (const key of written) write(writeBuffer, key, 1)
+    for (const span of spans) {
+      const { keys, end } = cache.read(cache.find(subject, span)!, span, all, 0)
+      expect.equal([end, keys.map(({ key }) => hex(key))], ['span', written.filter((key) => has(span, key)).map(hex)])
     }
   })
 

@@ -97,7 +97,7 @@ export class BucketReader {
   noteEmpty(source: BucketRange): void {
     if (!this.#cache.isEnabled || this.#aheadBytes(source) < CACHED_RANGE_BYTES) return
     const subject = this.#cacheScopeOf(source)
-    const known = this.#cache.find(subject, this.#span, 'last')
+    const known = this.#cache.find(subject, this.#span)
     if (known === undefined || !containsSpan(known.span, this.#span))
       this.#cache.fill(this.#cache.begin(subject, ALL_KEYS, this.#aheadBytes(source)), NO_KEYS)
   }
@@ -109,7 +109,7 @@ export class BucketReader {
    */
   fromMemory(request: RunRead<BucketRange>, timeMs: number): PagePart | undefined {
     this.#share ??= request
-    const { known } = this.#lookUp(request, this.#isMerge ? 'last' : 'farthest')
+    const { known } = this.#lookUp(request)
     if (known.end === 'cached-range' && (!this.#isMerge || known.keys.length === 0)) return undefined
     return this.#withoutExpired(request, partOf(known), timeMs)
   }
@@ -123,7 +123,7 @@ export class BucketReader {
     const { reverse, buckets } = this.#query
     const { source } = request.run
     const subject = this.#cacheScopeOf(source)
-    const { cachedRange: before, known } = this.#lookUp(request, 'farthest')
+    const { cachedRange: before, known } = this.#lookUp(request)
     if (known.end !== 'cached-range') return { request, disk: undefined, known }
     const limits = this.#limitsOf(request, known, before)
     const span = before === undefined ? limits.span : withStart(limits.span, endOf(before.span, reverse), reverse)
@@ -202,11 +202,10 @@ export class BucketReader {
   }
 
   #lookUp(
-    request: RunRead<BucketRange>,
-    choice: 'last' | 'farthest'
+    request: RunRead<BucketRange>
   ): { readonly cachedRange: CachedRange | undefined; readonly known: CachedKeys } {
     const span = this.#spanOf(request)
-    const cachedRange = this.#cache.find(this.#cacheScopeOf(request.run.source), span, choice)
+    const cachedRange = this.#cache.find(this.#cacheScopeOf(request.run.source), span)
     if (cachedRange === undefined) return { cachedRange, known: NOTHING_KNOWN }
     if (request.after === undefined) cachedRange.keptCount = REPEATED_PAGES_MAX
     const countMax = request.countMax + SKIPPED_FACTOR * this.skippedCountIn(request.run.source)

@@ -8,10 +8,10 @@ import { compareEdges, containsSpan, endOf, startOf } from './key-spans.ts'
 import type { PageLimits, PagePart } from './page-merge.ts'
 import { CachedRange } from './cached-range.ts'
 import type { CachedKeys, CacheScope } from './cached-range.ts'
+import { SpanIndex } from './span-index.ts'
 
-/** The maximum number of cached ranges in a group (`groupOf`). It is low, because writes are compared with each. */
-const GROUP_RANGES_MAX = 32
 const WIDE_GROUP = -1
+const GENERATION_BYTES = 8
 /**
  * A cached range that is unused for one to two intervals of this many ms is evicted, so that writes no longer have to
  * update it.
@@ -33,11 +33,12 @@ export class ListingCache implements WriteBufferObserver {
   readonly #bytesMax: number
   /** All cached ranges, in eviction order (second-chance algorithm). */
   readonly #cachedRanges = new Set<CachedRange>()
-  /** Each group's cached ranges, least recently used first. */
-  readonly #byGroup = new Map<number, CachedRange[]>()
+  readonly #byGroup = new Map<number, SpanIndex<CachedRange>>()
   /** The cached ranges that hold the read-ahead of an unfinished scan. */
   readonly #ahead = new Set<CachedRange>()
   readonly #timer: Timer
+  /** The newest scope of several buckets. Equal ones share it, because its generations take up to 8 KiB. */
+  #wideScope: CacheScope | undefined
   #sizeBytes = 0
 
   /** @param bytesMax the memory limit of the cache; 0 disables it */
@@ -66,26 +67,16 @@ export class ListingCache implements WriteBufferObserver {
     )
   }
 
-  /**
-   * Finds a cached range that contains the start of `span`, or ends exactly there.
-   * @param choice `last`: the most recently used range, which is faster to find; `farthest`: the range that reaches
-   * farthest
-   */
-  find(subject: CacheScope, span: KeySpan, choice: 'last' | 'farthest'): CachedRange | undefined {
-    const cachedRanges = this.#byGroup.get(groupOf(subject))
-    if (cachedRanges === undefined) return undefined
+  /** Of the cached ranges that contain the start of `span`, or end exactly there, finds the one that reaches farthest. */
+  find(subject: CacheScope, span: KeySpan): CachedRange | undefined {
     const { reverse } = subject
     const start = startOf(span, reverse)
     let best: CachedRange | undefined
-    for (let at = cachedRanges.length - 1; at >= 0 && (best === undefined || choice === 'farthest'); at--) {
-      const cachedRange = cachedRanges[at]!
-      if (compareEdges(startOf(cachedRange.span, reverse), start, reverse) > 0) continue
-      const reaches =
-        compareEdges(endOf(cachedRange.span, reverse), best ? endOf(best.span, reverse) : start, reverse) >= 0
-      if (reaches && matchesScope(cachedRange, subject)) best = cachedRange
+    for (const each of this.#byGroup.get(groupOf(subject))?.touching(start, start) ?? []) {
+      const isFarther = !best || compareEdges(endOf(each.span, reverse), endOf(best.span, reverse), reverse) > 0
+      if (isFarther && each.isFilled && isSameScope(each.subject, subject)) best = each
     }
     if (best === undefined) return undefined
-    if (cachedRanges.at(-1) !== best) cachedRanges.push(...cachedRanges.splice(cachedRanges.indexOf(best), 1))
     best.isUsed = true
     best.isIdle = false
     return best
@@ -98,9 +89,7 @@ export class ListingCache implements WriteBufferObserver {
     limits: Pick<PageLimits, 'countMax' | 'bytesMax'>,
     loggedMs: number
   ): CachedKeys {
-    this.#sizeBytes -= cachedRange.sizeBytes
-    const known = cachedRange.read(span, limits, loggedMs)
-    this.#sizeBytes += cachedRange.sizeBytes
+    const known = this.#change(cachedRange, () => cachedRange.read(span, limits, loggedMs))
     this.#trim()
     return known
   }
@@ -113,13 +102,14 @@ export class ListingCache implements WriteBufferObserver {
   begin(subject: CacheScope, span: KeySpan, roomBytes: number): CachedRange {
     // Copy the bounds: they may be views that keep a large frame in memory.
     const own = { from: new Uint8Array(span.from), to: span.to && new Uint8Array(span.to) }
+    if (this.#wideScope !== undefined && isSameScope(this.#wideScope, subject)) subject = this.#wideScope
     const cachedRange = new CachedRange(subject, own, roomBytes)
-    const cachedRanges = this.#byGroup.get(groupOf(subject)) ?? []
-    this.#byGroup.set(groupOf(subject), cachedRanges)
+    if (subject !== this.#wideScope) cachedRange.sizeBytes += GENERATION_BYTES * (subject.generations.length - 1)
+    if (subject.generations.length > 1) this.#wideScope = subject
+    this.#byGroup.getOrInsertComputed(groupOf(subject), () => new SpanIndex()).add(cachedRange, own)
     this.#cachedRanges.add(cachedRange)
     this.#timer.throttle(SWEEP_MS)
     this.#sizeBytes += cachedRange.sizeBytes
-    if (cachedRanges.push(cachedRange) > GROUP_RANGES_MAX) this.drop(cachedRanges[0]!)
     return cachedRange
   }
 
@@ -130,9 +120,7 @@ export class ListingCache implements WriteBufferObserver {
    */
   fill(cachedRange: CachedRange, { keys, after }: PagePart, before?: CachedRange): void {
     if (!this.#cachedRanges.has(cachedRange)) return
-    this.#sizeBytes -= cachedRange.sizeBytes
-    cachedRange.fill(keys, after)
-    this.#sizeBytes += cachedRange.sizeBytes
+    this.#change(cachedRange, () => cachedRange.fill(keys, after))
     if (cachedRange.sizeBytes > this.#bytesMax) return this.drop(cachedRange)
     if (before !== undefined) {
       this.#ahead.delete(before)
@@ -142,9 +130,23 @@ export class ListingCache implements WriteBufferObserver {
       if (before.keptCount === 0) this.drop(before)
     }
     const { subject, span } = cachedRange
-    for (const other of this.#byGroup.get(groupOf(subject))?.filter((each) => each !== cachedRange) ?? [])
-      if (containsSpan(span, other.span) && matchesScope(other, subject)) this.drop(other)
+    for (const other of this.#byGroup.get(groupOf(subject))!.touching(span.from, span.to)) {
+      const isWithin = other !== cachedRange && other.isFilled && containsSpan(span, other.span)
+      if (isWithin && isSameScope(other.subject, subject)) this.drop(other)
+    }
     this.#trim()
+  }
+
+  /** Runs `change`, which may change the size and the span of a cached range. */
+  #change<Result>(cachedRange: CachedRange, change: () => Result): Result {
+    const { sizeBytes, span, subject } = cachedRange
+    const result = change()
+    this.#sizeBytes += cachedRange.sizeBytes - sizeBytes
+    if (cachedRange.span === span) return result
+    const index = this.#byGroup.get(groupOf(subject))!
+    index.delete(cachedRange, span)
+    index.add(cachedRange, cachedRange.span)
+    return result
   }
 
   drop(cachedRange: CachedRange): void {
@@ -152,9 +154,9 @@ export class ListingCache implements WriteBufferObserver {
     this.#ahead.delete(cachedRange)
     this.#sizeBytes -= cachedRange.sizeBytes
     const group = groupOf(cachedRange.subject)
-    const cachedRanges = this.#byGroup.get(group)!
-    cachedRanges.splice(cachedRanges.indexOf(cachedRange), 1)
-    if (cachedRanges.length === 0) this.#byGroup.delete(group)
+    const index = this.#byGroup.get(group)!
+    index.delete(cachedRange, cachedRange.span)
+    if (index.size === 0) this.#byGroup.delete(group)
   }
 
   onWrite(write: KvWrite): void {
@@ -165,17 +167,15 @@ export class ListingCache implements WriteBufferObserver {
     this.#trim()
   }
 
-  #update(cachedRanges: readonly CachedRange[] | undefined, write: KvWrite): void {
-    if (cachedRanges === undefined || !isValueRecord(write.key)) return
+  #update(index: SpanIndex<CachedRange> | undefined, write: KvWrite): void {
+    if (index === undefined || !isValueRecord(write.key)) return
     const record = parseRecordKey(write.key)
     if (record.kind !== 'value') return
-    for (const cachedRange of cachedRanges) {
+    for (const cachedRange of index.touching(record.key, record.key)) {
       const { buckets, database, generations } = cachedRange.subject
       // A bucket outside the range has no generation here.
       if (database !== record.database || generations[write.bucket - buckets.first] !== record.generation) continue
-      this.#sizeBytes -= cachedRange.sizeBytes
-      cachedRange.write(record.key, write.value)
-      this.#sizeBytes += cachedRange.sizeBytes
+      this.#change(cachedRange, () => cachedRange.write(record.key, write.value))
     }
   }
 
@@ -211,11 +211,7 @@ function groupOf({ buckets: { first, last } }: CacheScope): number {
   return indexShardOf(first) === indexShardOf(last) ? shardGroupOf(first) : WIDE_GROUP
 }
 
-const matchesScope = (
-  { subject, isFilled }: CachedRange,
-  { buckets, database, generations, reverse, values }: CacheScope
-): boolean =>
-  isFilled &&
+const isSameScope = (subject: CacheScope, { buckets, database, generations, reverse, values }: CacheScope): boolean =>
   subject.buckets.first === buckets.first &&
   subject.buckets.last === buckets.last &&
   subject.database === database &&
