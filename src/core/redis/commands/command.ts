@@ -124,7 +124,7 @@ export interface Command {
   /** Whether the command may change a key. It then runs at the master, and needs write permission for all its keys. */
   readonly isWrite: boolean
   /**
-   * Set for a write command with which clients poll, so that it often changes nothing. It first runs as a read (a
+   * Set for a write command that often changes nothing, such as a poll. It first runs as a read (a
    * probe), and goes to the log only if it would change something.
    */
   readonly isPoll?: true
@@ -200,9 +200,12 @@ export function blockOrReply({ mayBlock, step }: Context, otherwise: Reply, word
   return otherwise
 }
 
+/** One instance, because capturing a stack trace takes longer than most commands. */
+const NEEDS_LOG = new StepInterruption({ kind: 'full' })
+
 /**
  * Call before changing data. If the command is being tried as a read, interrupts it so that it is resent as a write.
  */
 export function beginWrite({ isLogged }: Context): void {
-  if (!isLogged) throw new StepInterruption({ kind: 'full' })
+  if (!isLogged) throw NEEDS_LOG
 }
