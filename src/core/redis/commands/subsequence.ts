@@ -2,6 +2,7 @@
 import type { ByteString } from '../../../../protocols/kv/index.ts'
 import { CommandError, SYNTAX } from '../errors.ts'
 import type { Reply } from '../reply.ts'
+import { bytesOf } from '../storage/byte-strings.ts'
 import type { WorkMeter } from '../work-meter.ts'
 import { integer, word } from './arguments.ts'
 import { readCommand } from './command.ts'
@@ -20,16 +21,19 @@ type Run = [left: number, right: number, length: number]
 function findCommonRuns(left: ByteString, right: ByteString, work: WorkMeter): Run[] {
   const width = right.length
   work.spend(CELL_COST.allocation * left.length * width)
-  // Only two rows of the table are kept: the lengths of the longest common subsequences of the first `row` bytes of
+  // Only one row of the table is kept: the lengths of the longest common subsequences of the first `row` bytes of
   // `left` and each prefix of `right`. For the traceback, a cell's bit says that it took its length from the row above.
-  let [above, current] = [new Uint16Array(width + 1), new Uint16Array(width + 1)]
-  const fromAbove = new Uint8Array(Math.ceil((left.length * width) / 8))
-  for (let row = 0, cell = 0; row < left.length; row++, [above, current] = [current, above]) {
+  const [lengths, bytes] = [new Uint16Array(width), bytesOf(right)]
+  const fromAbove = Buffer.allocUnsafe(Math.ceil((left.length * width) / 8)).fill(0)
+  for (let row = 0, cell = 0; row < left.length; row++) {
     work.spend(CELL_COST.computation * (width + 1))
-    for (let column = 0; column < width; column++, cell++) {
-      const isMatch = left.charCodeAt(row) === right.charCodeAt(column)
-      current[column + 1] = isMatch ? above[column]! + 1 : Math.max(above[column + 1]!, current[column]!)
-      if (above[column + 1]! > current[column]!) fromAbove[cell >> 3]! |= 1 << (cell & 7)
+    const byte = left.charCodeAt(row)
+    for (let column = 0, diagonal = 0, before = 0; column < width; column++, cell++) {
+      const above = lengths[column]!
+      const isLonger = (before - above) >>> 31 // a branch here would often be mispredicted
+      fromAbove[cell >> 3]! |= isLonger << (cell & 7)
+      lengths[column] = before = byte === bytes[column] ? diagonal + 1 : before + isLonger
+      diagonal = above
     }
   }
   const isFromAbove = (cell: number): boolean => ((fromAbove[cell >> 3]! >> (cell & 7)) & 1) === 1
