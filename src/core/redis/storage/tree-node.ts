@@ -56,6 +56,8 @@ export class TreeNode {
   #offsets: number[] | undefined
   #counts: number[] | undefined
   #size: number | undefined
+  /** The ids that were used. A `Map` internalizes each new string that it gets, which takes ten times a lookup. */
+  #ids: Array<ByteString | undefined> | undefined
   /**
    * The `withItems` edit that produced this leaf, linked to the earlier edits. A leaf that was not produced by an edit
    * gets an empty one when it is first edited, so that `diffItems` can recognize it as the start of the chain.
@@ -123,7 +125,7 @@ export class TreeNode {
   /** The record id in item `at`: that of a child, or of an element with its own record. */
   idAt(at: number): ByteString {
     const start = this.#valueStart(at)
-    return this.#base.slice(start, start + ID_BYTES)
+    return ((this.#ids ??= new Array(this.length))[at] ??= this.#base.slice(start, start + ID_BYTES))
   }
 
   /** The number of elements in the subtree of the child at index `at`. */
@@ -184,6 +186,7 @@ export class TreeNode {
     branch.#counts = this.counts.slice()
     branch.#counts[at] = this.countAt(at) + added
     branch.#offsets = this.#offsets
+    branch.#ids = this.#ids
     if (this.#size !== undefined) branch.#size = this.#size + added
     return branch
   }
