@@ -1,8 +1,9 @@
 import { defineCommand } from '../parsing/command.ts'
-import { FLAG_OF_KEY, overridableKeys, readOptions, START_EXIT_TEXT, START_FLAGS } from '../start/options.ts'
+import { FLAG_OF_KEY, readOptions, START_EXIT_TEXT, START_FLAGS } from '../start/options.ts'
+import { OVERRIDABLE_KEYS, variableOf } from '../../config/index.ts'
 
 function otherVariables(): string {
-  const others = overridableKeys.filter(({ key }) => !FLAG_OF_KEY.has(key)).map(({ variable }) => `  ${variable}\n`)
+  const others = Object.keys(OVERRIDABLE_KEYS).flatMap((key) => (FLAG_OF_KEY.has(key) ? [] : `  ${variableOf(key)}\n`))
   return `Variables for the keys without a flag, which docs/reference/configuration.md describes:\n${others.join('')}`
 }
 

@@ -44,17 +44,10 @@ It prints the lines for config.yaml, and how clients trust the certificate. See 
   parse(args): SelfSignedRequest {
     if (args.words.length !== 1 || args.words[0] !== 'self-signed')
       args.reject('tls', 'is written: gokeydb tls self-signed [--host NAME_OR_IP]… [--out DIR] [--days COUNT]')
-    const hosts = args
-      .texts('host')
-      .flatMap(
-        (host) =>
-          normalizeHost(host) ??
-          args.reject(
-            '--host',
-            `must be one host name or IP address, without a scheme or port, found "${host}"; repeat --host for more`
-          ) ??
-          []
-      )
+    const expected = 'must be one host name or IP address, without a scheme or port'
+    const reject = (host: string): undefined =>
+      args.reject('--host', `${expected}, found "${host}"; repeat --host for more`)
+    const hosts = args.texts('host').flatMap((host) => normalizeHost(host) ?? reject(host) ?? [])
     const directory = args.texts('out')[0] ?? SELF_SIGNED.directory
     return { hosts, directory, days: args.integer('days', 1, DAYS_MAX) ?? SELF_SIGNED.days }
   },

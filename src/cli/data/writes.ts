@@ -37,12 +37,9 @@ export function readFence(args: ArgumentReader): Condition[] {
   const key = args.variable(LOCK_VARIABLES.key)
   const token = args.variable(LOCK_VARIABLES.token) ?? ''
   if (key !== undefined && /^\d+$/.test(token)) return [{ flag: '--fenced', check: { key, revision: Number(token) } }]
-  return (
-    args.reject(
-      '--fenced',
-      `works only in a command of "gokeydb lock", which sets ${LOCK_VARIABLES.key} and ${LOCK_VARIABLES.token}`
-    ) ?? []
-  )
+  const { key: keyName, token: tokenName } = LOCK_VARIABLES
+  args.reject('--fenced', `works only in a command of "gokeydb lock", which sets ${keyName} and ${tokenName}`)
+  return []
 }
 
 export function readConditions(args: ArgumentReader, key: Buffer): Condition[] {

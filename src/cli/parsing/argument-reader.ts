@@ -8,6 +8,9 @@ import type { Environment } from './variables.ts'
 
 export type { Environment }
 
+/** The items of a list with commas, trimmed, and without empty ones. */
+export const splitList = (list: string): string[] => list.split(',').flatMap((item) => item.trim() || [])
+
 /** A command line, split into flags and other words. */
 export interface SplitLine {
   /** The values of each flag that was given. */
@@ -77,10 +80,8 @@ export class ArgumentReader<FlagName extends string = string> {
     const [text] = this.texts(name)
     if (text === undefined) return undefined
     if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text)
-    return this.reject(
-      `--${name}`,
-      `must be an integer from ${min}${max === Number.MAX_SAFE_INTEGER ? '' : ` to ${max}`}, not ${show(text)}`
-    )
+    const upTo = max === Number.MAX_SAFE_INTEGER ? '' : ` to ${max}`
+    return this.reject(`--${name}`, `must be an integer from ${min}${upTo}, not ${show(text)}`)
   }
 
   /** A duration as an integer number of ms. A number without a unit means seconds. */
@@ -89,15 +90,9 @@ export class ArgumentReader<FlagName extends string = string> {
     if (text === undefined) return undefined
     const ms = Math.round(parseDuration(text, 's') ?? NaN)
     if (ms >= minMs && ms <= maxMs) return ms
-    if (Number.isNaN(ms))
-      return this.reject(
-        `--${name}`,
-        `must be a time such as 30 (seconds), 500ms, 10min, 1h30m or 7d, not ${show(text)}`
-      )
-    return this.reject(
-      `--${name}`,
-      `must be ${ms < minMs ? `at least ${minMs / 1000}` : `at most ${maxMs / 1000}`} s, not ${show(text)}`
-    )
+    const limit = ms < minMs ? `at least ${minMs / 1000} s` : `at most ${maxMs / 1000} s`
+    const expected = Number.isNaN(ms) ? 'a time such as 30 (seconds), 500ms, 10min, 1h30m or 7d' : limit
+    return this.reject(`--${name}`, `must be ${expected}, not ${show(text)}`)
   }
 
   bytes(source: string, text: string): Buffer {

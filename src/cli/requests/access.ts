@@ -32,17 +32,10 @@ export async function loadCredentials(
   withKey: boolean,
   host: Host
 ): Promise<ClientCredentials> {
-  const [token, certificate] = [await tokenOf(access, withKey, host), readClientCertificate(host.env)]
+  let token: ClientCredentials['token']
+  if (access !== undefined && 'token' in access) token = () => access.token
+  else if (access !== undefined && withKey) token = await host.keyProofs(access.directory)
+  const certificate = readClientCertificate(host.env)
   if (token !== undefined || certificate !== undefined) return { token, certificate }
   return { wrapSender: createLocalSigner(host.proveAt, host.nowMs) }
-}
-
-async function tokenOf(
-  access: Access | undefined,
-  withKey: boolean,
-  { keyProofs }: Host
-): Promise<ClientCredentials['token']> {
-  if (access === undefined) return undefined
-  if ('token' in access) return () => access.token
-  return withKey ? await keyProofs(access.directory) : undefined
 }

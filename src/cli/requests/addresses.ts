@@ -5,6 +5,8 @@ import { cleanText, parseConfig, readTextFile, SETTINGS, show } from '../../conf
 import { isLoopbackHost } from '../../net/sockets/index.ts'
 import type { ArgumentReader, Environment } from '../parsing/argument-reader.ts'
 import type { Flag, Flags } from '../parsing/flag.ts'
+import { splitList } from '../parsing/argument-reader.ts'
+import type { KeyOverride } from '../../config/index.ts'
 
 /** The configuration file that `npm start` uses. */
 const CONFIG_FILE = 'config.yaml'
@@ -55,25 +57,16 @@ export const URL_ADVICE = 'name the node to contact with --url'
  * none of these.
  */
 export function nodeUrl(address = ADDRESS_DEFAULT): string | undefined {
-  const text = /^\d+$/.test(address)
-    ? `http://127.0.0.1:${address}`
-    : address.includes('://')
-      ? address
-      : `http://${address}`
-  const url = URL.parse(text)
+  const endpoint = /^\d+$/.test(address) ? `127.0.0.1:${address}` : address
+  const url = URL.parse(endpoint.includes('://') ? endpoint : `http://${endpoint}`)
   const isValid = url !== null && /^https?:$/.test(url.protocol) && url.hostname !== '' && url.pathname === '/'
   return isValid ? url.origin : undefined
 }
 
 /** The nodes that `--url` or `GOKEYDB_URL` names. */
 export function readUrls(args: ArgumentReader): string[] {
-  const [source, lists] = args.has('url')
-    ? ['--url', args.texts('url')]
-    : [URL_VARIABLE, [args.variable(URL_VARIABLE) ?? '']]
-  const addresses = lists
-    .flatMap((list) => list.split(','))
-    .map((address) => address.trim())
-    .filter((address) => address !== '')
+  const source = args.has('url') ? '--url' : URL_VARIABLE
+  const addresses = splitList(args.has('url') ? args.texts('url').join() : (args.variable(URL_VARIABLE) ?? ''))
   if (args.has('url') && addresses.length === 0) args.reject(source, 'names no node')
   return addresses.flatMap(
     (address) =>
@@ -138,22 +131,15 @@ export function localUrls(
   env: Environment = process.env
 ): string[] {
   const port = localPort(env)
-  const listed = listedUrls(readFile, port)
-  return listed.length > 0 ? listed : [nodeUrl(port)!]
-}
-
-function listedUrls(readFile: () => string, port: string | undefined): string[] {
-  const text = orElse(undefined, readFile)
-  if (text === undefined) return []
-  const parsed = parseConfig(
-    text,
-    CONFIG_FILE,
+  const overrides: KeyOverride[] =
     port === undefined ? [] : [{ key: 'network.port', source: PORT_VARIABLE, rank: 1, texts: [port] }]
-  )
-  if (!parsed.ok) return [] // the file may belong to another program
-  return parsed.config.nodes
+  const text = orElse(undefined, readFile)
+  const parsed = text === undefined ? undefined : parseConfig(text, CONFIG_FILE, overrides)
+  // An invalid file is ignored, because it may belong to another program.
+  const listed = (parsed?.ok === true ? parsed.config.nodes : [])
     .filter(({ host, httpPort }) => isLoopbackHost(host) && httpPort !== 0)
     .map(({ host, httpPort }) => `http://${endpointText({ host, port: httpPort })}`)
+  return listed.length > 0 ? listed : [nodeUrl(port)!]
 }
 
 /** The host and port of a multiaddr such as `/ip4/10.0.0.1/tcp/9080`. */
@@ -161,3 +147,6 @@ export function parseEndpoint(multiaddr: string): Endpoint {
   const [, , host = '', , port = '0'] = multiaddr.split('/')
   return { host, port: Number(port) }
 }
+
+/** A multiaddr as `HOST:PORT`, the form that `--join` accepts. */
+export const addressText = (multiaddr: string): string => endpointText(parseEndpoint(multiaddr))

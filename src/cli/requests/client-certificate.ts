@@ -11,16 +11,15 @@ const VARIABLES = { cert: 'GOKEYDB_CLIENT_CERT', key: 'GOKEYDB_CLIENT_KEY' } as 
  * @throws {Error} if only one is set, or if the files cannot be used
  */
 export function readClientCertificate(env: Environment): ClientCertificate | undefined {
-  const pathOf = (variable: string): string => readVariable(env, variable) ?? ''
-  if (Object.values(VARIABLES).every((variable) => pathOf(variable) === '')) return undefined
-  const read = (variable: string): string => {
-    if (pathOf(variable) === '')
-      throw new Error(
-        `${variable} is not set; a client certificate needs the paths of its two files in ${VARIABLES.cert} and ${VARIABLES.key}`
-      )
-    return readPemFile(variable, pathOf(variable))
+  const [certPath, keyPath] = [readVariable(env, VARIABLES.cert), readVariable(env, VARIABLES.key)]
+  if (certPath === undefined && keyPath === undefined) return undefined
+  const read = (variable: string, path: string | undefined): string => {
+    if (path !== undefined) return readPemFile(variable, path)
+    throw new Error(
+      `${variable} is not set; a client certificate needs the paths of its two files in ${VARIABLES.cert} and ${VARIABLES.key}`
+    )
   }
-  const certificate = { cert: read(VARIABLES.cert), key: read(VARIABLES.key) }
+  const certificate = { cert: read(VARIABLES.cert, certPath), key: read(VARIABLES.key, keyPath) }
   const error = validateCertificate(certificate)
   if (error !== undefined) throw new Error(`${VARIABLES.cert}, ${VARIABLES.key}: ${error}`)
   return certificate

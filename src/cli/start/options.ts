@@ -216,12 +216,6 @@ export const START_EXIT_TEXT =
 export const startFlagsWithout = (...names: ReadonlyArray<keyof typeof START_FLAGS>): Flags =>
   Object.fromEntries(Object.entries(START_FLAGS).filter(([name]) => !names.some((each) => each === name)))
 
-export const overridableKeys: ReadonlyArray<{
-  readonly key: string
-  readonly variable: string
-  readonly list: boolean
-}> = Object.entries(OVERRIDABLE_KEYS).map(([key, form]) => ({ key, variable: variableOf(key), list: form === 'list' }))
-
 /** Reads the start options from the command-line flags (`START_FLAGS`) and the environment. */
 export function readOptions(args: ArgumentReader): Options {
   const table: Flags = START_FLAGS
@@ -233,17 +227,13 @@ export function readOptions(args: ArgumentReader): Options {
     const set = variable === undefined ? undefined : args.variable(variable)
     return variable === undefined || set === undefined ? undefined : { value: set, source: variable }
   }
-  const environment = overridableKeys.flatMap(({ key, variable, list }): KeyOverride[] => {
+  const environment = Object.entries(OVERRIDABLE_KEYS).flatMap(([key, form]): KeyOverride[] => {
+    const variable = variableOf(key)
     const value = args.env[variable]
     if (value === undefined || isServiceVariable(args.env, variable)) return []
     const text = cleanText(value)
     if (text === '' && !SAFEGUARD_KEYS.has(key)) return []
-    const texts = list
-      ? text
-          .split(',')
-          .map(cleanText)
-          .filter((item) => item !== '')
-      : [value]
+    const texts = form === 'list' ? text.split(',').flatMap((item) => cleanText(item) || []) : [value]
     return [{ key, source: variable, rank: 1, texts }]
   })
   const flags = args.flagNames.flatMap((name): KeyOverride[] => {

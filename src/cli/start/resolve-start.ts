@@ -35,7 +35,6 @@ import type { GivenValue, Options } from './options.ts'
 
 /** The lowest severity that is logged. */
 export type LogLevel = (typeof LOG_LEVELS)[number]
-const LOG_LEVEL_DEFAULT: LogLevel = 'info'
 
 export interface StartSettings extends Omit<NodeSettings, 'secret' | 'fallback' | 'tls'> {
   readonly secret: string | undefined
@@ -162,7 +161,7 @@ function storedInvite(directory: string, readFile: ReadFile): InviteText | undef
 /** Resolves the node's start settings, ignoring any invite. */
 function resolveOwn(options: Options, readFile: ReadFile): StartResult {
   const { report, errors } = collectErrors(options.nameOf)
-  const logLevel = readLogLevel(options.logLevel, report)
+  const logLevel = readLogLevel(options.logLevel, report) ?? 'info'
   const leave = readSwitch(options.leave, report)
   const isInsecure = readSwitch(options.insecure, report)
   const single =
@@ -206,15 +205,13 @@ function secretFilesOf({ secret, fallback, tls }: NodeSettings): string[] {
   return tls === undefined ? paths : [...paths, tls.key.value]
 }
 
-function readLogLevel(given: GivenValue | undefined, report: Report): LogLevel {
-  if (given === undefined) return LOG_LEVEL_DEFAULT
-  const level = LOG_LEVELS.find((known) => known === given.value.toLowerCase())
-  if (level !== undefined) return level
-  report(
-    originOf(given.source),
-    `must be one of ${LOG_LEVELS.join(', ')}, found ${show(given.value)}${didYouMean(given.value, LOG_LEVELS)}`
-  )
-  return LOG_LEVEL_DEFAULT
+function readLogLevel(given: GivenValue | undefined, report: Report): LogLevel | undefined {
+  if (given === undefined) return undefined
+  const { value, source } = given
+  const level = LOG_LEVELS.find((known) => known === value.toLowerCase())
+  const expected = `must be one of ${LOG_LEVELS.join(', ')}`
+  if (level === undefined) report(originOf(source), `${expected}, found ${show(value)}${didYouMean(value, LOG_LEVELS)}`)
+  return level
 }
 
 function readSwitch(given: GivenValue | undefined, report: Report): boolean {
@@ -256,9 +253,9 @@ function withFile(
   if (text === undefined) return undefined
   const parsed = parseConfig(text, file, [...environment, ...flags.filter((flag) => !own.includes(flag))])
   if (!parsed.ok) reportAll(parsed.errors, report)
-  const known = parsed.named === undefined ? undefined : findNode(node, parsed.named, file, report)
-  if (node === undefined && parsed.named === undefined)
-    report(originOf('-node'), `is missing: say which node of ${file} this is`)
+  const known = parsed.named && node && findNode(node, parsed.named, report)
+  const choices = parsed.named === undefined ? '' : `, one of ${listNames(parsed.named)}`
+  if (node === undefined) report(originOf('-node'), `is missing: say which node of ${file} this is${choices}`)
   if (name !== undefined && node !== undefined && name.value !== node.value) {
     report(
       originOf(name.source),
@@ -280,26 +277,14 @@ export function readConfigFile(file: string, readFile: ReadFile, report: Report)
   }
 }
 
-function findNode(
-  node: GivenValue | undefined,
-  { names, at }: NodeNames,
-  file: string,
-  report: Report
-): NodeName | undefined {
-  const shown =
-    names.length > NAMES_SHOWN_MAX
-      ? `${names.slice(0, NAMES_SHOWN_MAX).join(', ')}, … (${names.length} in all)`
-      : names.join(', ')
-  if (node === undefined) {
-    report(originOf('-node'), `is missing: say which node of ${file} this is, one of ${shown}`)
-    return undefined
-  }
-  const known = names.find((name) => name === node.value)
+const listNames = ({ names }: NodeNames): string =>
+  names.slice(0, NAMES_SHOWN_MAX).join(', ') + (names.length > NAMES_SHOWN_MAX ? `, … (${names.length} in all)` : '')
+
+function findNode({ value, source }: GivenValue, named: NodeNames, report: Report): NodeName | undefined {
+  const known = named.names.find((name) => name === value)
+  const advice = `the nodes are ${listNames(named)}`
   if (known === undefined)
-    report(
-      at,
-      `there is no node "${node.value}" (${node.source}); the nodes are ${shown}${didYouMean(node.value, names)}`
-    )
+    report(named.at, `there is no node "${value}" (${source}); ${advice}${didYouMean(value, named.names)}`)
   return known
 }
 
