@@ -32,39 +32,30 @@ const isSettings = (body: unknown): body is Settings =>
  * operator.
  * @param address the address of the node that was queried, as it is written on the command line
  */
-export function renderConfig({ node, confirmed, changing, settings, requests }: Settings, address: string): string {
-  const followed = settings.map(({ value, origin }) => [
+export function renderConfig(report: Settings, address: string): string {
+  const followed = report.settings.map(({ value, origin }) => [
     value,
     origin?.from ?? UNKNOWN,
     String(origin?.epoch ?? UNKNOWN)
   ])
-  const others = requests
+  const others = report.requests
     .filter(({ state }) => state !== 'followed')
     .toReversed()
     .map(({ value, from, epoch, state }) => [value, from, String(epoch), state])
-  const notes = [
-    ...(confirmed
-      ? []
-      : [
-          `the coordinator did not respond, so these are the values known to ${node}; the coordinator may be lost: see "gokeydb members ${address}"\n`
-        ]),
-    ...(changing ? [`a plan is still in progress; "gokeydb scale ${address}" shows it\n`] : []),
-    ...requests.flatMap(({ state, value, from }) =>
-      state === 'waiting' ? [`"${value}" from ${from} has to wait; the log of that node says why\n`] : []
-    ),
-    ...settings.flatMap(({ setting, value, file }) =>
-      file === null ||
-      file === value ||
-      requests.some((each) => each.setting === setting && each.state === 'waiting' && each.value === file)
-        ? []
-        : [
-            `the file of ${node} said "${file}" when that node started; a node reads its file only when it starts, and requests only the settings that were edited since its previous start\n`
-          ]
-    )
-  ]
-  return [
-    formatTable([['THE CLUSTER FOLLOWS', 'FROM', 'MAP VERSION'], ...followed]),
-    ...(others.length === 0 ? [] : [formatTable([['OTHER REQUESTS', 'FROM', 'MAP VERSION', 'OUTCOME'], ...others])]),
-    ...(notes.length === 0 ? [] : [notes.join('')])
-  ].join('\n')
+  const sections = [formatTable([['THE CLUSTER FOLLOWS', 'FROM', 'MAP VERSION'], ...followed])]
+  if (others.length > 0) sections.push(formatTable([['OTHER REQUESTS', 'FROM', 'MAP VERSION', 'OUTCOME'], ...others]))
+  const notes = [...listNotes(report, address)]
+  if (notes.length > 0) sections.push(`${notes.join('\n')}\n`)
+  return sections.join('\n')
+}
+
+function* listNotes({ node, confirmed, changing, settings, requests }: Settings, address: string): Generator<string> {
+  if (!confirmed)
+    yield `the coordinator did not respond, so these are the values known to ${node}; the coordinator may be lost: see "gokeydb members ${address}"`
+  if (changing) yield `a plan is still in progress; "gokeydb scale ${address}" shows it`
+  const waiting = requests.filter(({ state }) => state === 'waiting')
+  for (const { value, from } of waiting) yield `"${value}" from ${from} has to wait; the log of that node says why`
+  for (const { setting, value, file } of settings)
+    if (file !== null && file !== value && !waiting.some((each) => each.setting === setting && each.value === file))
+      yield `the file of ${node} said "${file}" when that node started; a node reads its file only when it starts, and requests only the settings that were edited since its previous start`
 }

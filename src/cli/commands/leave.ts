@@ -25,6 +25,8 @@ const IDLE_COUNT_MAX = 20
  */
 const DECISION_MS_MAX = 20_000
 
+const WAIT_ADVICE = '"gokeydb members" shows when it has'
+const SAME_NAME_ADVICE = 'a node started with that name and the same configuration file gets its replicas'
 const REPLACEMENT_ADVICE =
   'to replace it, start a node on an empty disk: with a configuration file that lists the new node, or with --join'
 
@@ -103,7 +105,13 @@ export async function leaveCluster(node: NodeClient, name: string | undefined, i
     // member for a while.
     const isUnused = named === found && named?.replicas === 0
     if (named?.peer === '' && !named.leaving && !isUnused) {
-      for (const line of freeNameLines(member, peers)) io.say(line)
+      // The configuration file still assigns replicas to the name.
+      if (peers.some((each) => each.name === member && !isAdmitted(each) && !isUnreachable(each.health ?? ''))) {
+        io.say(`${member} is lost, and a new node with its name is waiting to take its place; ${WAIT_ADVICE}`)
+      } else {
+        io.say(`${member} is lost, and its name is free: ${SAME_NAME_ADVICE}`)
+        io.say(OTHER_NAME_ADVICE)
+      }
       if ((await node.status()).needsInvites === true) io.say(INVITE_ADVICE)
       return
     }
@@ -130,32 +138,14 @@ export async function leaveCluster(node: NodeClient, name: string | undefined, i
     idleCount = replicas === before && found.leaving ? idleCount + 1 : 0
     if (idleCount > 0 && idleCount % IDLE_COUNT_MAX === 0) {
       await checkCoordinator(node, member)
-      const reason =
-        absentText(
-          member,
-          members.filter((each) => each !== found)
-        ) ?? (isLost ? slowLossText(member) : undefined)
+      const others = members.filter((each) => each !== found)
+      const reason = absentText(member, others) ?? (isLost ? slowLossText(member) : undefined)
       if (reason !== undefined && reason !== explained) io.say(reason)
       explained = reason ?? explained
     }
     before = replicas
     await io.wait(POLL_INTERVAL_MS)
   }
-}
-
-/**
- * Tells the user that a lost member's name is free for a replacement node, or that a new node with that name is already
- * waiting to join. The configuration file still assigns replicas to the name.
- */
-function freeNameLines(member: string, peers: readonly Member[]): readonly string[] {
-  return peers.some((each) => each.name === member && !isAdmitted(each) && !isUnreachable(each.health ?? ''))
-    ? [
-        `${member} is lost, and a new node with its name is waiting to take its place; "gokeydb members" shows when it has`
-      ]
-    : [
-        `${member} is lost, and its name is free: a node started with that name and the same configuration file gets its replicas`,
-        OTHER_NAME_ADVICE
-      ]
 }
 
 /**

@@ -1,5 +1,5 @@
-import { endpointText, isLoopbackMultiaddr } from '../../base/index.ts'
-import { parseEndpoint, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.ts'
+import { isLoopbackMultiaddr } from '../../base/index.ts'
+import { ONE_NODE_FLAGS, readNodes, addressText } from '../requests/addresses.ts'
 import type { NodeClient } from '../requests/node-client.ts'
 import { buildAdvice, fullDiskAdvice, isUnreachable } from '../output/advice.ts'
 import type { AdvisedStatus } from '../output/advice.ts'
@@ -7,20 +7,6 @@ import { formatDuration, jsonText, formatSize, formatTable, UNKNOWN } from '../o
 import { defineCommand } from '../parsing/command.ts'
 import { JSON_FLAG } from '../parsing/flag.ts'
 import type { Member } from '../requests/responses.ts'
-
-const COLUMN_NAMES = [
-  'NAME',
-  'ZONE',
-  'GROUP',
-  'STATE',
-  'SINCE',
-  'VERSION',
-  'READY',
-  'DISK FREE',
-  'CLIENT ADDRESS',
-  'PEER ADDRESS',
-  'MACHINE'
-] as const
 
 export const membersCommand = defineCommand({
   usage: 'members [HOST:PORT]',
@@ -58,25 +44,18 @@ export async function fetchMembersText(node: NodeClient, json = false): Promise<
  * Returns notes on the members other than the queried node: why details are missing for some that are running, and
  * which are low on disk space. `buildAdvice` covers the queried node's own disk.
  */
-function collectNotes(members: readonly Member[]): string[] {
+function* collectNotes(members: readonly Member[]): Generator<string> {
   const others = members.filter(
     ({ self, memberId, health }) => !self && typeof memberId === 'number' && !isUnreachable(health)
   )
   const silent = others.filter(({ response }) => response === 'silent').map(({ name }) => name)
   const unaskedCount = others.filter(({ response }) => response === 'not_queried').length
-  return [
-    ...(silent.length === 0
-      ? []
-      : [`${silent.join(', ')} did not respond in time: ${silent.length === 1 ? 'it' : 'they'} may be busy or lost`]),
-    ...(unaskedCount === 0
-      ? []
-      : [
-          `the node skipped ${unaskedCount} of the members to save connections and time: run this command again to query more of them`
-        ]),
-    ...others
-      .filter(({ freeSpace }) => freeSpace === 'short' || freeSpace === 'none')
-      .map(({ name }) => fullDiskAdvice(name))
-  ]
+  if (silent.length > 0)
+    yield `${silent.join(', ')} did not respond in time: ${silent.length === 1 ? 'it' : 'they'} may be busy or lost`
+  if (unaskedCount > 0)
+    yield `the node skipped ${unaskedCount} of the members to save connections and time: run this command again to query more of them`
+  for (const { name, freeSpace } of others)
+    if (freeSpace === 'short' || freeSpace === 'none') yield fullDiskAdvice(name)
 }
 
 /**
@@ -95,36 +74,33 @@ function diskText({ freeSpace, freeBytes }: Member): string {
   return `${formatSize(freeBytes)}${freeSpace === 'none' ? ' (full)' : freeSpace === 'short' ? ' (nearly full)' : ''}`
 }
 
-/** The member's address, in the form that `--join` accepts. */
 function peerAddressText({ multiaddrs }: Member): string {
   const multiaddr = multiaddrs.find((each) => !isLoopbackMultiaddr(each)) ?? multiaddrs[0]
-  return multiaddr === undefined ? '-' : endpointText(parseEndpoint(multiaddr))
+  return multiaddr === undefined ? '-' : addressText(multiaddr)
 }
 
 /** Renders one line per member. The queried node comes first, and is marked with `*`. */
 export function renderMembers(members: readonly Member[]): string {
   const isMapKnown = members.some(({ memberId }) => typeof memberId === 'number')
-  const hasZones = members.some(({ zone }) => zone !== undefined)
+  const stateText = ({ revoked, memberId, health, hasNoReplicas }: Member): string => {
+    if (revoked) return 'revoked'
+    if (isMapKnown && memberId === null && isUnreachable(health)) return 'gone'
+    return hasNoReplicas === true ? `${health}, no replicas` : health
+  }
   const hasMachines = new Set(members.flatMap(({ machine }) => machine ?? [])).size > 1
-  const hasGroups = members.some(({ group }) => group !== undefined)
-  const rows = members.map((member) => [
-    `${member.name}${member.self ? ' *' : ''}`,
-    ...(hasZones ? [member.zone ?? '-'] : []),
-    ...(hasGroups ? [String(member.group ?? '-')] : []),
-    member.revoked
-      ? 'revoked'
-      : isMapKnown && member.memberId === null && isUnreachable(member.health)
-        ? 'gone'
-        : `${member.health}${member.hasNoReplicas === true ? ', no replicas' : ''}`,
-    formatDuration(member.sinceMs),
-    member.version ?? UNKNOWN,
-    typeof member.ready !== 'boolean' ? UNKNOWN : member.ready ? 'yes' : 'no',
-    diskText(member),
-    member.http === '' ? '-' : member.http.replace('http://', ''),
-    peerAddressText(member),
-    ...(hasMachines ? [member.machine ?? '-'] : [])
-  ])
-  const isShown: Record<string, boolean> = { ZONE: hasZones, MACHINE: hasMachines, GROUP: hasGroups }
-  const names = COLUMN_NAMES.filter((name) => isShown[name] !== false)
-  return formatTable([names, ...rows])
+  const columns: Array<[title: string, cell: (member: Member) => string, isShown?: boolean]> = [
+    ['NAME', ({ name, self }) => (self ? `${name} *` : name)],
+    ['ZONE', ({ zone }) => zone ?? '-', members.some(({ zone }) => zone !== undefined)],
+    ['GROUP', ({ group }) => String(group ?? '-'), members.some(({ group }) => group !== undefined)],
+    ['STATE', stateText],
+    ['SINCE', ({ sinceMs }) => formatDuration(sinceMs)],
+    ['VERSION', ({ version }) => version ?? UNKNOWN],
+    ['READY', ({ ready }) => (typeof ready !== 'boolean' ? UNKNOWN : ready ? 'yes' : 'no')],
+    ['DISK FREE', diskText],
+    ['CLIENT ADDRESS', ({ http }) => http.replace('http://', '') || '-'],
+    ['PEER ADDRESS', peerAddressText],
+    ['MACHINE', ({ machine }) => machine ?? '-', hasMachines]
+  ]
+  const shown = columns.filter(([, , isShown]) => isShown !== false)
+  return formatTable([shown.map(([title]) => title), ...members.map((each) => shown.map(([, cell]) => cell(each)))])
 }

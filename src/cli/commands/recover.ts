@@ -7,6 +7,7 @@ import type { LeaveIo } from './leave.ts'
 import { EXIT } from '../data/exit-codes.ts'
 import { Terminal } from '../output/terminal.ts'
 import { defineCommand } from '../parsing/command.ts'
+import { splitList } from '../parsing/argument-reader.ts'
 
 const POLL_INTERVAL_MS = 500
 const WAIT_TIMEOUT_MS = 60_000
@@ -33,10 +34,7 @@ Without --lost, all nodes must run: partitions that damage has stopped continue 
   },
   parse(args) {
     const urls = readNodes(args, args.words, '"recover" takes one address; names go after --lost, separated by commas')
-    const lost = (args.texts('lost')[0] ?? '')
-      .split(',')
-      .map((name) => name.trim())
-      .filter((name) => name !== '')
+    const lost = splitList(args.texts('lost')[0] ?? '')
     if (lost.length === 0 && args.texts('lost').length > 0)
       args.reject(
         '--lost',
@@ -81,7 +79,7 @@ export async function recoverCluster(node: NodeClient, lost: readonly string[], 
 }
 
 /** Describes the recoveries that `after` records, and `before` does not. */
-function formatSummary(before: ClusterMap, after: ClusterMap, hasLost: boolean): readonly string[] {
+function* formatSummary(before: ClusterMap, after: ClusterMap, hasLost: boolean): Generator<string> {
   // Each recovery has a different Raft term.
   const terms = new Map(before.partitions?.map(({ id, recovery }) => [id, recovery?.term]))
   const recovered = (after.partitions ?? []).flatMap(({ id, recovery }) =>
@@ -89,19 +87,13 @@ function formatSummary(before: ClusterMap, after: ClusterMap, hasLost: boolean):
   )
   const empty = recovered.filter((each) => each.empty).length
   const kept = recovered.length - empty
-  if (!hasLost && recovered.length === 0) return ['no partition needs a recovery']
-  return [
-    ...(kept > 0
-      ? [
-          `${countText(kept, 'partition')} had ${hasLost ? 'lost most replicas' : 'stopped'}, and ${kept > 1 ? 'continue' : 'continues'} with the newest ${hasLost ? 'one' : 'replica'} that is left`,
-          hasLost
-            ? 'run "gokeydb scrub": it lists the keys whose last good copy was on a lost node'
-            : 'the logs of the nodes say which writes were left out, and "gokeydb scrub" lists lost values'
-        ]
-      : []),
-    ...(empty > 0
-      ? [`${countText(empty, 'partition')} had no replica left, and ${empty > 1 ? 'are' : 'is'} empty now`]
-      : []),
-    ...(recovered.length > 0 ? ['if writes were lost, half of a transaction across partitions may remain'] : [])
-  ]
+  if (!hasLost && recovered.length === 0) yield 'no partition needs a recovery'
+  if (kept > 0) {
+    yield `${countText(kept, 'partition')} had ${hasLost ? 'lost most replicas' : 'stopped'}, and ${kept > 1 ? 'continue' : 'continues'} with the newest ${hasLost ? 'one' : 'replica'} that is left`
+    yield hasLost
+      ? 'run "gokeydb scrub": it lists the keys whose last good copy was on a lost node'
+      : 'the logs of the nodes say which writes were left out, and "gokeydb scrub" lists lost values'
+  }
+  if (empty > 0) yield `${countText(empty, 'partition')} had no replica left, and ${empty > 1 ? 'are' : 'is'} empty now`
+  if (recovered.length > 0) yield 'if writes were lost, half of a transaction across partitions may remain'
 }

@@ -19,71 +19,41 @@ export const INVITE_ADVICE =
  * What an operator should know about a cluster, and which commands to type next: one sentence each.
  * @param address the address of the queried node, as it is written on the command line
  */
-export function buildAdvice(
-  members: readonly AdvisedMember[],
-  status: AdvisedStatus,
-  address: string
-): readonly string[] {
-  const {
-    name = 'this node',
-    reasons = [],
-    failedChecks = [],
-    failureTolerance,
-    storage,
-    partitions,
-    clusterVersion,
-    partitioning,
-    time,
-    needsInvites = false
-  } = status
+export const buildAdvice = (...given: Parameters<typeof listAdvice>): string[] => [...listAdvice(...given)]
+
+function* listAdvice(members: readonly AdvisedMember[], status: AdvisedStatus, address: string): Generator<string> {
+  const { name = 'this node', failedChecks = [], failureTolerance, partitions, clusterVersion } = status
   const admitted = members.filter(
     ({ memberId, leaving, revoked }) => typeof memberId === 'number' && leaving !== true && revoked !== true
   )
   const missing = admitted.filter(({ health }) => isUnreachable(health))
-  const away = members.filter(
-    ({ memberId, peer, health }) => typeof memberId === 'number' && peer !== '' && isUnreachable(health)
-  ) // including leaving members: one of them may have the only replica of a partition
   const masterless = partitions?.masterless ?? 0
+  for (const reason of status.reasons ?? []) yield `${name} is not ready: ${reason}`
+  if (status.storage?.freeSpace === 'short' || status.storage?.freeSpace === 'none') yield fullDiskAdvice(name)
+  if (masterless > 0) {
+    yield `${masterless} of ${partitions?.count} partitions ${masterless === 1 ? 'has no master: it accepts' : 'have no master: they accept'} no writes, and can only be read with consistency=local`
+    // If the members that this node reports as missing reject it, they are running and probably have a quorum. So do
+    // not advise a recovery, which would split the cluster.
+    const isRejected = failedChecks.some(({ cause }) => cause === 'wrong_secret' || cause === 'no_invite')
+    if (!isRejected) yield* masterlessAdvice(members, address)
+  } else {
+    for (const member of missing) yield missingAdvice(member, members, address)
+    if (status.needsInvites === true && missing.length > 0) yield INVITE_ADVICE
+  }
+  if (typeof clusterVersion?.advice === 'string')
+    yield `the cluster version is ${clusterVersion.current}, so the cluster rejects the operations of newer releases: ${clusterVersion.advice}`
+  if (typeof status.time?.warning === 'string') yield status.time.warning.replace('this node', name)
+  if (typeof status.partitioning?.advice === 'string') yield status.partitioning.advice
+  yield* unreachedAdvice(members)
+  yield* relayAdvice(members)
+  if (typeof failureTolerance !== 'number') return
   // Whether this newly joined node already reports that the cluster tolerates a failure, but the coordinator has not
   // yet confirmed that no replicas are missing. The advice is then to wait.
-  const isAwaitingReplicas = (failureTolerance ?? 0) > 0 && failedChecks.some(({ cause }) => cause === 'copying')
-  // If the members that this node reports as missing reject it, they are running and probably have a quorum. So do not
-  // advise a recovery, which would split the cluster.
-  const isRejected = failedChecks.some(({ cause }) => cause === 'wrong_secret' || cause === 'no_invite')
-  return [
-    ...reasons.map((reason) => `${name} is not ready: ${reason}`),
-    ...(storage?.freeSpace === 'short' || storage?.freeSpace === 'none' ? [fullDiskAdvice(name)] : []),
-    ...(masterless > 0
-      ? [
-          `${masterless} of ${partitions?.count} partitions ${masterless === 1 ? 'has no master: it accepts' : 'have no master: they accept'} no writes, and can only be read with consistency=local`,
-          ...(isRejected
-            ? []
-            : masterlessAdvice(
-                away,
-                address,
-                members.some(({ memberId, health }) => typeof memberId === 'number' && !isUnreachable(health))
-              ))
-        ]
-      : missing.map((member) => missingAdvice(member, members, address))),
-    ...(needsInvites && masterless === 0 && missing.length > 0 ? [INVITE_ADVICE] : []),
-    ...(typeof clusterVersion?.advice === 'string'
-      ? [
-          `the cluster version is ${clusterVersion.current}, so the cluster rejects the operations of newer releases: ${clusterVersion.advice}`
-        ]
-      : []),
-    ...(typeof time?.warning === 'string' ? [time.warning.replace('this node', name)] : []),
-    ...(typeof partitioning?.advice === 'string' ? [partitioning.advice] : []),
-    ...unreachedAdvice(members),
-    ...relayAdvice(members),
-    ...((failureTolerance ?? 0) > 0 && !isAwaitingReplicas ? machineAdvice(status.machines ?? []) : []),
-    ...(failureTolerance === undefined || failureTolerance === null || masterless > 0 || partitions?.count === 0
-      ? []
-      : [
-          isAwaitingReplicas
-            ? `wait until ${name} is ready before you stop or replace another node`
-            : toleranceText(failureTolerance, missing.length > 0, admitted)
-        ])
-  ]
+  const isAwaitingReplicas = failureTolerance > 0 && failedChecks.some(({ cause }) => cause === 'copying')
+  if (failureTolerance > 0 && !isAwaitingReplicas) yield* machineAdvice(status.machines ?? [])
+  if (masterless > 0 || partitions?.count === 0) return
+  if (isAwaitingReplicas) yield `wait until ${name} is ready before you stop or replace another node`
+  else yield toleranceText(failureTolerance, missing.length > 0, admitted)
 }
 
 /** Whether a whole machine may be lost. Empty if that is not known. */
@@ -95,28 +65,24 @@ function machineAdvice(machines: NonNullable<AdvisedStatus['machines']>): readon
 }
 
 /** One sentence for each running member that others cannot connect to. */
-function unreachedAdvice(members: readonly AdvisedMember[]): readonly string[] {
-  return members.flatMap(({ name, memberId, multiaddrs = [] }) => {
+function* unreachedAdvice(members: readonly AdvisedMember[]): Generator<string> {
+  for (const { name, memberId, multiaddrs = [] } of members) {
     const names = members.filter(({ cannotReach }) => cannotReach?.includes(name) === true).map((member) => member.name)
-    if (typeof memberId !== 'number' || names.length === 0) return []
-    return [
-      `${names.join(', ')} cannot reach ${name}, although ${name} runs: check the firewalls between them${multiaddrs.length === 0 ? '' : `, at ${multiaddrs.join(' or ')}`}`
-    ]
-  })
+    if (typeof memberId === 'number' && names.length > 0)
+      yield `${names.join(', ')} cannot reach ${name}, although ${name} runs: check the firewalls between them${multiaddrs.length === 0 ? '' : `, at ${multiaddrs.join(' or ')}`}`
+  }
 }
 
 /**
  * Reports the members that lack a direct connection, in one sentence per member and relay. Each pair of members is
  * reported once.
  */
-function relayAdvice(members: readonly AdvisedMember[]): readonly string[] {
-  return members.flatMap(({ name, relayed = [] }) => {
+function* relayAdvice(members: readonly AdvisedMember[]): Generator<string> {
+  for (const { name, relayed = [] } of members) {
     const later = relayed.filter(({ to }) => to > name)
-    return [...new Set(later.map(({ through }) => through))].map((relay) => {
-      const names = later.flatMap(({ to, through }) => (through === relay ? [to] : [])).join(', ')
-      return `${name} has no direct way to ${names}: ${relay === null ? 'it looks for a relay' : `relayed by ${relay}`}`
-    })
-  })
+    for (const [relay, pairs] of Map.groupBy(later, ({ through }) => through))
+      yield `${name} has no direct way to ${pairs.map(({ to }) => to).join(', ')}: ${relay === null ? 'it looks for a relay' : `relayed by ${relay}`}`
+  }
 }
 
 /** What to do about a member that is not running. Only used while all partitions have a master. */
@@ -150,10 +116,13 @@ export const OTHER_NAME_ADVICE =
 /**
  * Advice for when partitions have no master: start a missing member, or else declare all missing members lost with
  * `gokeydb recover`. The usual way, declaring them lost one at a time, needs a quorum.
- * @param isAnyLeft whether at least one admitted member can still be reached, so that a recovery could continue from
- * its replicas
  */
-function masterlessAdvice(missing: readonly AdvisedMember[], address: string, isAnyLeft: boolean): readonly string[] {
+function masterlessAdvice(members: readonly AdvisedMember[], address: string): readonly string[] {
+  // Leaving members count too: one of them may have the only replica of a partition.
+  const admitted = members.filter(({ memberId }) => typeof memberId === 'number')
+  const missing = admitted.filter(({ peer, health }) => peer !== '' && isUnreachable(health))
+  // A recovery needs a reachable member, from whose replicas it continues.
+  const isAnyLeft = admitted.some(({ health }) => !isUnreachable(health))
   const names = missing.map(({ name }) => name)
   const startable = missing.filter(({ revoked }) => revoked !== true).map(({ name }) => name)
   const recover = `gokeydb recover ${address} --lost ${names.join(',')}`

@@ -36,9 +36,9 @@ export function renderFrame(dashboard: DashboardState, { columns, rows }: Size):
   const { overview, activity } = dashboard
   const figures = typeof activity === 'string' ? undefined : activity
   const sections = [
-    header(dashboard),
+    [...header(dashboard)],
     ...(overview === undefined ? [] : [findings(overview, columns), nodes(overview, figures)]),
-    ...(figures === undefined ? [] : [hotKeys(figures), slowKeys(figures), hotPartitions(figures, overview)])
+    ...(figures === undefined ? [] : rankings(figures, overview))
   ]
   return fitSections(
     sections.filter(({ length }) => length > 0),
@@ -84,38 +84,30 @@ function fitSections([first = [], ...sections]: readonly Section[], rows: number
   return [...first, ...shown].slice(0, rows)
 }
 
-function header({ url, overview, activity, plan, staleReason }: DashboardState): Section {
-  const lost: Line[] = staleReason === undefined ? [] : [{ text: `NO CONTACT: ${staleReason}`, style: 'critical' }]
-  if (overview === undefined) return [{ text: `Connecting to ${url}` }, ...lost]
-  const { clusterName, node, version, members, partitions, health } = overview
-  const rates = typeof activity === 'string' ? `No rates: ${activity}` : totalText(activity.total)
+function* header({ url, overview, activity, plan, staleReason }: DashboardState): Generator<Line> {
+  yield { text: overview === undefined ? `Connecting to ${url}` : titleText(overview, url) }
+  if (staleReason !== undefined) yield { text: `NO CONTACT: ${staleReason}`, style: 'critical' }
+  if (overview === undefined) return
+  const { members, health } = overview
+  if (staleReason === undefined)
+    yield { text: `${health.status.toUpperCase()}: ${health.summary}`, style: health.status }
+  else yield { text: `Last known: ${health.summary}` }
+  yield { text: typeof activity === 'string' ? `No rates: ${activity}` : totalText(activity.total) }
+  const transfers = members.flatMap(({ name, replicaTransfer }) =>
+    replicaTransfer ? { name, ...replicaTransfer } : []
+  )
+  for (const { name, done, total } of transfers.slice(0, BARS_MAX))
+    yield {
+      text: `${barText(done / total)} ${name} is receiving replicas, ${done} of ${countText(total, 'partition')}`
+    }
+  if (plan === undefined) return
+  const { from, to } = plan.partitions
+  yield { text: `Plan: ${from} to ${countText(to, 'partition')}, ${formatWait(plan) || formatProgress(plan)}` }
+}
+
+function titleText({ clusterName, node, version, members, partitions }: Json<Overview>, url: string): string {
   const moving = partitions.filter(({ arriving }) => arriving.length > 0).length
-  return [
-    {
-      text: `${clusterName}: ${countText(members.length, 'node')}, ${countText(partitions.length, 'partition')}${moving === 0 ? '' : ` (${moving} being copied)`}, as seen by ${node} (${version}) at ${url}`
-    },
-    ...lost,
-    staleReason === undefined
-      ? { text: `${health.status.toUpperCase()}: ${health.summary}`, style: health.status }
-      : { text: `Last known: ${health.summary}` },
-    { text: rates },
-    ...members
-      .flatMap(({ name, replicaTransfer }) =>
-        !replicaTransfer
-          ? []
-          : {
-              text: `${barText(replicaTransfer.done / replicaTransfer.total)} ${name} is receiving replicas, ${replicaTransfer.done} of ${countText(replicaTransfer.total, 'partition')}`
-            }
-      )
-      .slice(0, BARS_MAX),
-    ...(plan === undefined
-      ? []
-      : [
-          {
-            text: `Plan: ${plan.partitions.from} to ${countText(plan.partitions.to, 'partition')}, ${formatWait(plan) || formatProgress(plan)}`
-          }
-        ])
-  ]
+  return `${clusterName}: ${countText(members.length, 'node')}, ${countText(partitions.length, 'partition')}${moving === 0 ? '' : ` (${moving} being copied)`}, as seen by ${node} (${version}) at ${url}`
 }
 
 function findings({ health }: Json<Overview>, columns: number): Section {
@@ -125,12 +117,10 @@ function findings({ health }: Json<Overview>, columns: number): Section {
   ])
 }
 
-const rateText = (perSecond: number | undefined): string =>
-  perSecond === undefined
-    ? '-'
-    : perSecond >= 10 || perSecond === 0
-      ? perSecond.toFixed(0)
-      : perSecond.toFixed(perSecond < 0.1 ? 2 : 1)
+function rateText(perSecond: number | undefined): string {
+  if (perSecond === undefined) return '-'
+  return perSecond.toFixed(perSecond >= 10 || perSecond === 0 ? 0 : perSecond < 0.1 ? 2 : 1)
+}
 const msText = (ms: number): string => ms.toFixed(ms >= 100 ? 0 : ms >= 1 ? 1 : 2)
 const latencyText = (latency: Json<Rates>['readMs'] | undefined): string =>
   latency === null || latency === undefined ? '-' : `${msText(latency.p50)}/${msText(latency.p99)}`
@@ -163,17 +153,10 @@ function nodes({ members }: Json<Overview>, activity: Json<Activity> | undefined
   )
   const rows = sorted.map(({ name, self, health, leaving, revoked, replicaTransfer, masters, replicas }) => {
     const rates = activity?.nodes.find((node) => node.name === name)?.rates
+    const aliveState = leaving ? 'leaving' : replicaTransfer ? 'transferring' : health
     return [
       `${name}${self ? ' *' : ''}`,
-      revoked
-        ? 'revoked'
-        : health !== 'alive'
-          ? health
-          : leaving
-            ? 'leaving'
-            : replicaTransfer
-              ? 'transferring'
-              : health,
+      revoked ? 'revoked' : health === 'alive' ? aliveState : health,
       String(masters),
       String(replicas),
       rateText(rates?.readsPerSecond),
@@ -193,43 +176,44 @@ function nodes({ members }: Json<Overview>, activity: Json<Activity> | undefined
 const keyText = ({ key, keyEncoding }: Json<ActiveKey>): string =>
   escapeBytes(Buffer.from(key, keyEncoding === 'base64' ? 'base64' : 'utf8'))
 
-const hotKeys = ({ hotKeys: keys }: Json<Activity>): Section =>
-  table(
-    ['REQUESTS/S', 'PARTITION', 'DB', 'HOT KEY'],
-    keys
-      .slice(0, HOT_ROWS_MAX)
-      .map((key) => [rateText(key.perSecond), String(key.partition), String(key.db), keyText(key)])
-  )
-
-const slowKeys = ({ slowKeys: keys }: Json<Activity>): Section =>
-  table(
-    ['TOOK MS', 'KIND', 'NODE', 'AGO', 'DB', 'SLOW KEY'],
-    keys
-      .slice(0, HOT_ROWS_MAX)
-      .map((key) => [
-        msText(key.ms),
-        key.kind,
-        key.node,
-        `${Math.round(key.agoSeconds)}s`,
-        String(key.db),
-        keyText(key)
-      ])
-  )
-
-function hotPartitions(
-  { hotPartitions: hot, slowPartitions: slow }: Json<Activity>,
-  overview: Json<Overview> | undefined
-): Section {
-  return table(
-    ['HOT PARTITION', 'REQUESTS/S', 'MASTER', 'MEAN/MAX MS'],
-    hot.slice(0, HOT_ROWS_MAX).map(({ partition, perSecond }) => {
-      const times = slow.find((each) => each.partition === partition)
-      return [
-        String(partition),
+function rankings(activity: Json<Activity>, overview: Json<Overview> | undefined): Section[] {
+  const top = <Item>(
+    heading: string[],
+    items: readonly Item[],
+    rowOf: (item: Item) => Array<string | number>
+  ): Section =>
+    table(
+      heading,
+      items.slice(0, HOT_ROWS_MAX).map((item) => rowOf(item).map(String))
+    )
+  const timesOf = (partition: number): string => {
+    const times = activity.slowPartitions.find((each) => each.partition === partition)
+    return times === undefined ? '-' : `${msText(times.meanMs)}/${msText(times.maxMs)}`
+  }
+  return [
+    top(['REQUESTS/S', 'PARTITION', 'DB', 'HOT KEY'], activity.hotKeys, (key) => [
+      rateText(key.perSecond),
+      key.partition,
+      key.db,
+      keyText(key)
+    ]),
+    top(['TOOK MS', 'KIND', 'NODE', 'AGO', 'DB', 'SLOW KEY'], activity.slowKeys, (key) => [
+      msText(key.ms),
+      key.kind,
+      key.node,
+      `${Math.round(key.agoSeconds)}s`,
+      key.db,
+      keyText(key)
+    ]),
+    top(
+      ['HOT PARTITION', 'REQUESTS/S', 'MASTER', 'MEAN/MAX MS'],
+      activity.hotPartitions,
+      ({ partition, perSecond }) => [
+        partition,
         rateText(perSecond),
         overview?.partitions[partition]?.master ?? '-',
-        times === undefined ? '-' : `${msText(times.meanMs)}/${msText(times.maxMs)}`
+        timesOf(partition)
       ]
-    })
-  )
+    )
+  ]
 }
