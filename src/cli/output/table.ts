@@ -1,5 +1,5 @@
 import { escapeBytes, oneLine } from './escapes.ts'
-import { COLUMNS_MAX, GAP } from './text.ts'
+import { COLUMNS_MAX, GAP, joinRow, widen } from './text.ts'
 
 /** The maximum width to which a column is padded, so that one long key does not push all values off the screen. */
 const WIDTH_MAX = 40
@@ -26,26 +26,10 @@ export class Table {
       row.map((cell) => (typeof cell === 'string' ? oneLine(cell) : cell))
     )
     this.#header = undefined
-    this.#widen(all)
+    widen(this.#widths, all, WIDTH_MAX)
     const texts = all.map((row) => this.#withValuesCut(row))
-    this.#widen(texts)
-    return texts
-      .map((row) => {
-        const lastColumn = row.findLastIndex((cell) => cell !== '')
-        return `${row
-          .slice(0, lastColumn + 1)
-          .map((cell, column) => (column === lastColumn ? cell : cell.padEnd(this.#widths[column] ?? 0)))
-          .join(GAP)}\n`
-      })
-      .join('')
-  }
-
-  #widen(rows: ReadonlyArray<readonly Cell[]>): void {
-    for (const row of rows)
-      row.forEach((cell, column) => {
-        if (typeof cell === 'string' && cell.length <= WIDTH_MAX)
-          this.#widths[column] = Math.max(this.#widths[column] ?? 0, cell.length)
-      })
+    widen(this.#widths, texts, WIDTH_MAX)
+    return texts.map((row) => `${joinRow(row, this.#widths)}\n`).join('')
   }
 
   /**

@@ -22,28 +22,27 @@ export const COLUMNS_MAX = 100
 /** The separator between two columns. */
 export const GAP = '  '
 
-function widthsOf(rows: ReadonlyArray<readonly string[]>): number[] {
-  const widths: number[] = []
+/** Raises the columns' `widths` to fit the rows' texts of up to `widthMax` characters, and returns them. */
+export function widen(widths: number[], rows: ReadonlyArray<readonly unknown[]>, widthMax = Infinity): number[] {
   for (const row of rows)
-    row.forEach((cell, column) => {
-      widths[column] = Math.max(widths[column] ?? 0, cell.length)
-    })
+    for (const [column, cell] of row.entries())
+      if (typeof cell === 'string' && cell.length <= widthMax)
+        widths[column] = Math.max(widths[column] ?? 0, cell.length)
   return widths
+}
+
+/** Pads a row's cells to their columns' widths, up to the last cell that is not empty. */
+export function joinRow(row: readonly string[], widths: readonly number[]): string {
+  const last = row.findLastIndex((cell) => cell !== '')
+  const padded = row.map((cell, column) => (column === last ? cell : cell.padEnd(widths[column] ?? 0)))
+  return padded.slice(0, last + 1).join(GAP)
 }
 
 /** Rows of cells as lines with aligned columns. Each cell is shown as one line. */
 export function alignColumns(given: ReadonlyArray<readonly string[]>): string {
   const rows = given.map((row) => row.map(oneLine))
-  const widths = widthsOf(rows)
-  return rows
-    .map(
-      (row) =>
-        `${row
-          .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-          .join(GAP)
-          .trimEnd()}\n`
-    )
-    .join('')
+  const widths = widen([], rows)
+  return rows.map((row) => `${joinRow(row, widths).trimEnd()}\n`).join('')
 }
 
 /** A text in lines of at most `columns` characters, broken at spaces and after commas where that is possible. */
@@ -62,12 +61,8 @@ export function wrapLines(text: string, columns: number): string[] {
 /** Like `alignColumns`, within `COLUMNS_MAX`: the widest columns are narrowed, and their cells wrap. */
 export function formatTable(given: ReadonlyArray<readonly string[]>): string {
   const rows = given.map((row) => row.map(oneLine))
-  const widths = widthsOf(rows)
-  for (
-    let excess = widths.reduce((sum, width) => sum + width + GAP.length, -GAP.length) - COLUMNS_MAX;
-    excess > 0;
-    excess--
-  ) {
+  const widths = widen([], rows)
+  while (widths.reduce((sum, width) => sum + width + GAP.length, -GAP.length) > COLUMNS_MAX) {
     const widest = Math.max(...widths)
     widths[widths.indexOf(widest)] = widest - 1
   }
