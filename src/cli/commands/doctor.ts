@@ -6,7 +6,7 @@ import { AccessDeniedError, NodeClient, plainIfLocal } from '../requests/node-cl
 import { PLUGIN_EXIT } from './check.ts'
 import { diagnoseClock } from '../doctor/clock.ts'
 import { diagnoseConfiguration, invalid, diagnoseSecretFiles } from '../doctor/configuration.ts'
-import { createDiagnosisFactories, renderReport, collect } from '../doctor/diagnosis.ts'
+import { createDiagnosisFactories, renderReport } from '../doctor/diagnosis.ts'
 import type { Diagnosis } from '../doctor/diagnosis.ts'
 import { diagnoseDisk, examineInTime } from '../doctor/disk.ts'
 import { diagnoseLan } from '../doctor/lan.ts'
@@ -78,15 +78,9 @@ export async function runDoctor(
       ? await diagnoseOptions(target.options, target.isUnnamed, machine)
       : await diagnoseAddress(target.urls, target.directory, machine)
   // Removes duplicates: the node and the doctor may both report an expiring certificate.
-  return renderReport(
-    [
-      runtimeDiagnosis(machine),
-      ...found.filter(
-        (each, at) => each.code !== 'certificate' || found.findIndex(({ code }) => code === each.code) === at
-      )
-    ],
-    json
-  )
+  const certificate = found.find(({ code }) => code === 'certificate')
+  const distinct = found.filter((each) => each.code !== 'certificate' || each === certificate)
+  return renderReport([runtimeDiagnosis(machine), ...distinct], json)
 }
 
 function runtimeDiagnosis({ version, runtimeVersion }: Machine): Diagnosis {
@@ -102,46 +96,38 @@ async function diagnoseAddress(
   directory: string | undefined,
   machine: Machine
 ): Promise<Diagnosis[]> {
+  const advice = "Run this on the node's machine, with --data and its directory."
   const disk =
     directory === undefined
-      ? [
-          createDiagnosisFactories('disk').skipped(
-            'directory',
-            'Permissions and fsync were not looked at.',
-            "Run this on the node's machine, with --data and its directory."
-          )
-        ]
+      ? [createDiagnosisFactories('disk').skipped('directory', 'Permissions and fsync were not looked at.', advice)]
       : [...diagnoseDisk(directory, await examineInTime(directory, machine))]
   try {
     const url = await findResponsiveNode(urls)
     const reached = await contact(new NodeClient(url, 'doctor', [], await machine.getCredentials(true)), machine)
-    return await collect(diagnoseRunningNode(reached, machine), disk)
+    return [...(await diagnoseRunningNode(reached, machine)), ...disk]
   } catch (error) {
     const next = 'If the node does not start, run "gokeydb doctor" on its machine with the flags that start it.'
     return [notQueried(error, next), ...disk]
   }
 }
 
-const notQueried = (error: unknown, next: string): Diagnosis =>
-  error instanceof AccessDeniedError
-    ? createDiagnosisFactories('ports').critical(
-        'access_denied',
-        messageOf(error),
-        "Set GOKEYDB_TOKEN, or run this as the node's user with its --data."
-      )
-    : createDiagnosisFactories('ports').critical('no_response', messageOf(error), next)
+function notQueried(error: unknown, next: string): Diagnosis {
+  const { critical } = createDiagnosisFactories('ports')
+  if (!(error instanceof AccessDeniedError)) return critical('no_response', messageOf(error), next)
+  return critical('access_denied', error.message, "Set GOKEYDB_TOKEN, or run this as the node's user with its --data.")
+}
 
 async function diagnoseOptions(options: Options, isUnnamed: boolean, machine: Machine): Promise<Diagnosis[]> {
   const resolved = resolveStart(options, machine.readFile)
   if (!resolved.ok) return resolved.errors.map(invalid)
   const { settings, secretFiles } = resolved
   const facts = await examineInTime(settings.dataDirectory, machine)
-  const own = await collect(
-    diagnoseConfiguration(settings, options.config, machine),
-    diagnoseSecretFiles(secretFiles, machine),
-    diagnoseLan(settings, machine),
-    diagnoseDisk(settings.dataDirectory, facts)
-  )
+  const own = [
+    ...diagnoseConfiguration(settings, options.config, machine),
+    ...diagnoseSecretFiles(secretFiles, machine),
+    ...(await Array.fromAsync(diagnoseLan(settings, machine))),
+    ...diagnoseDisk(settings.dataDirectory, facts)
+  ]
   const holder = facts !== undefined && 'holder' in facts ? facts.holder : undefined
   // Finds out whether the node runs by probing its port. The PID stored in the data directory is not trusted, because
   // it may come from another PID namespace.
@@ -150,28 +136,22 @@ async function diagnoseOptions(options: Options, isUnnamed: boolean, machine: Ma
       ? await contactOwn(settings, machine).catch((error: unknown) => new Error('no contact', { cause: error }))
       : undefined
   if (reached !== undefined && !(reached instanceof Error) && (await isOwn(reached, settings, machine)))
-    return collect(own, diagnoseRunningNode(reached, machine))
+    return [...own, ...(await diagnoseRunningNode(reached, machine))]
   // A node responded, but it does not use this data directory (for example, `gokeydb local` started it). If the user
   // named no node (`isUnnamed`), diagnose the responding node by its address, without disk checks.
   if (isUnnamed && reached !== undefined && (!(reached instanceof Error) || reached.cause instanceof AccessDeniedError))
     return diagnoseAddress([ownUrl(settings)], undefined, machine)
   const [ports, reach, clock] = await Promise.all([
-    collect(diagnosePorts(settings)),
-    collect(diagnoseReachability(settings, machine)),
+    Array.fromAsync(diagnosePorts(settings)),
+    Array.fromAsync(diagnoseReachability(settings, machine)),
     diagnoseClock(otherNodes(options, settings, machine), machine)
   ])
   if (holder === undefined) return [...own, ...ports, ...reach, clock]
   const { critical, warning } = createDiagnosisFactories('disk')
-  const isListening = ports.some(({ code }) => code === 'port_in_use') && reached instanceof Error
-  if (isListening)
-    return [
-      ...own,
-      notQueried(
-        reached.cause,
-        `Process ${holder} has the data directory. Look at its log: it may be starting, or frozen.`
-      ),
-      clock
-    ]
+  if (ports.some(({ code }) => code === 'port_in_use') && reached instanceof Error) {
+    const next = `Process ${holder} has the data directory. Look at its log: it may be starting, or frozen.`
+    return [...own, notQueried(reached.cause, next), clock]
+  }
   // If no node responded, this finding is only a warning: after a crash and a reboot, the process id that is stored in
   // the data directory may belong to an unrelated process.
   const inUse = (reached instanceof Error ? warning : critical)(

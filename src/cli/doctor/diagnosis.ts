@@ -28,32 +28,22 @@ export function createDiagnosisFactories(area: Area): Readonly<Record<Diagnosis[
   return { ok: maker('ok'), skipped: maker('skipped'), warning: maker('warning'), critical: maker('critical') }
 }
 
-/** Runs checks to their end, one after another. */
-export async function collect(...checks: Array<AsyncIterable<Diagnosis> | Iterable<Diagnosis>>): Promise<Diagnosis[]> {
-  const found: Diagnosis[] = []
-  for (const check of checks) for await (const each of check) found.push(each)
-  return found
-}
-
 /** Renders the doctor's findings, grouped by area. The exit code follows the same rules as that of `gokeydb check`. */
 export function renderReport(found: readonly Diagnosis[], json: boolean): Outcome {
   const checks = AREAS.flatMap((area) => found.filter((each) => each.area === area))
-  const [critical = 0, warnings = 0] = ['critical', 'warning'].map(
-    (wanted) => checks.filter(({ severity }) => severity === wanted).length
-  )
-  const status = critical > 0 ? 'critical' : warnings > 0 ? 'warning' : 'ok'
+  const { critical, warning } = Object.groupBy(checks, ({ severity }) => severity)
+  const status = critical ? 'critical' : warning ? 'warning' : 'ok'
   const counts = [
-    ...(critical > 0 ? [countText(critical, 'critical error')] : []),
-    ...(warnings > 0 ? [countText(warnings, 'warning')] : [])
+    critical && countText(critical.length, 'critical error'),
+    warning && countText(warning.length, 'warning')
   ]
-  const summary = status === 'ok' ? 'No errors or warnings were found.' : `Found ${counts.join(' and ')}.`
-  const lines = checks.flatMap(({ area, severity, what, next }) => [
-    ...wrapHanging(
-      `${(severity === 'ok' || severity === 'skipped' ? severity : severity.toUpperCase()).padEnd(10)}${area.padEnd(15)}`,
-      what
-    ),
-    ...(next === '' ? [] : wrapHanging(`${' '.repeat(25)}-> `, next))
-  ])
+  const summary =
+    status === 'ok' ? 'No errors or warnings were found.' : `Found ${counts.filter(Boolean).join(' and ')}.`
+  const lines = checks.flatMap(({ area, severity, what, next }) => {
+    const label = severity === 'ok' || severity === 'skipped' ? severity : severity.toUpperCase()
+    const advice = next === '' ? [] : wrapHanging(`${' '.repeat(25)}-> `, next)
+    return [...wrapHanging(`${label.padEnd(10)}${area.padEnd(15)}`, what), ...advice]
+  })
   return {
     text: json ? jsonText({ status, summary, checks }) : `${lines.join('\n')}\n\n${summary}\n`,
     code: PLUGIN_EXIT[status]

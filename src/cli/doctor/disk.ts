@@ -24,23 +24,17 @@ const ENTRIES_SHOWN_MAX = 10
 export const examineInTime = (directory: string, machine: Machine): Promise<Examination | undefined> =>
   Promise.race([machine.examine(directory), sleep(EXAMINE_MS_MAX, undefined, { ref: false })])
 
-export function* diagnoseDisk(directory: string, facts: Examination | undefined): Iterable<Diagnosis> {
+export function* diagnoseDisk(directory: string, facts: Examination | undefined): Iterable<Diagnosis, void, void> {
   if (facts === undefined) {
-    yield critical(
-      'disk_hangs',
-      `${directory} did not respond within ${EXAMINE_MS_MAX / 1000} s.`,
-      "Check the disk and the kernel's log."
-    )
-    return
+    const what = `${directory} did not respond within ${EXAMINE_MS_MAX / 1000} s.`
+    return yield critical('disk_hangs', what, "Check the disk and the kernel's log.")
   }
-  if ('unusable' in facts) {
-    yield critical(
+  if ('unusable' in facts)
+    return yield critical(
       'directory_unusable',
       `This user cannot keep data in ${directory}: ${facts.unusable}.`,
       facts.advice ?? "Run this as the node's user, give the directory to that user, or choose another one with --data."
     )
-    return
-  }
   const { exists, isLost, isKeyExposed, exposed, fileSystem, availableBytes, capacityBytes, reserveBytes, syncMs } =
     facts
   if (isLost)
@@ -49,11 +43,7 @@ export function* diagnoseDisk(directory: string, facts: Examination | undefined)
       `${directory} belonged to a node, but its database is gone.`,
       'Mount the right disk, or remove the whole directory and start as a new node (docs/how-to/disaster-recovery.md).'
     )
-  else
-    yield ok(
-      'directory',
-      exists ? `${directory} can be written.` : `${directory} does not exist yet, and can be created.`
-    )
+  else yield ok('directory', `${directory} ${exists ? 'can be written' : 'does not exist yet, and can be created'}.`)
   if (facts.log !== undefined) yield* diagnoseLog(`${directory}/log`, facts.log)
   if (isKeyExposed)
     yield warning(

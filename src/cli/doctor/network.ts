@@ -4,7 +4,7 @@ import { endpointText, isLoopbackMultiaddr, messageOf } from '../../base/index.t
 import type { Endpoint } from '../../base/index.ts'
 import { dialableIp } from '../../config/index.ts'
 import { formatList } from '../../health/index.ts'
-import { parseEndpoint } from '../requests/addresses.ts'
+import { parseEndpoint, addressText } from '../requests/addresses.ts'
 import { createDiagnosisFactories } from './diagnosis.ts'
 import type { Diagnosis } from './diagnosis.ts'
 import type { Machine } from './machine.ts'
@@ -13,6 +13,7 @@ import type { StartSettings } from '../start/resolve-start.ts'
 const ports = createDiagnosisFactories('ports')
 const reach = createDiagnosisFactories('reachability')
 
+const NAME_ADVICE = 'Correct the name, or add it to DNS.'
 const DIAL_MS_MAX = 3000
 /** At most this many other nodes are dialled. */
 export const DIALS_MAX = 64
@@ -102,43 +103,30 @@ export async function* diagnoseReachability(settings: StartSettings, machine: Ma
     if (!hasLookups) yield reach.ok('alone', 'No other node is named, so there is none to reach.')
     return
   }
-  const dialled = await Promise.all(
-    others.slice(0, DIALS_MAX).map(async ({ name, multiaddr }) => {
-      const endpoint = parseEndpoint(multiaddr)
-      return {
-        multiaddr,
-        label: name === undefined ? endpointText(endpoint) : `${name} (${endpointText(endpoint)})`,
-        result: await dial(endpoint)
-      }
-    })
-  )
-  const [open = [], refused = [], unnamed = [], silent = []] = ['open', 'refused', 'unnamed', 'silent'].map((wanted) =>
-    dialled.flatMap(({ label, result }) => (result === wanted ? label : []))
-  )
-  yield* diagnoseHandshakes(
-    dialled.filter(({ result }) => result === 'open'),
-    settings,
-    machine
-  )
+  const peers = others
+    .slice(0, DIALS_MAX)
+    .map(({ name, multiaddr }) => ({
+      multiaddr,
+      label: name === undefined ? addressText(multiaddr) : `${name} (${addressText(multiaddr)})`
+    }))
+  const results = await Promise.all(peers.map(({ multiaddr }) => dial(parseEndpoint(multiaddr))))
+  const { open, refused, unnamed, silent } = Object.groupBy(peers, (_, at) => results[at]!)
+  if (open) yield* diagnoseHandshakes(open, settings, machine)
   // Warns that no peer is listening, unless a configuration file lists the nodes. Listed nodes may start in any order,
   // but any other node needs a running peer to join.
-  if (refused.length > 0 && nodes.length === 0 && open.length === 0)
+  if (refused && nodes.length === 0 && !open)
     yield reach.warning(
       'peers_down',
-      `No node listens at ${formatList(refused)}.`,
+      `No node listens at ${listPeers(refused)}.`,
       'Start that node first, or correct --join: it needs the port for nodes, not the HTTP port.'
     )
-  else if (refused.length > 0) yield reach.skipped('peers_not_started', `Not started yet: ${formatList(refused)}.`)
-  if (unnamed.length > 0)
-    yield reach.warning(
-      'peers_unnamed',
-      `The host name is not known for ${formatList(unnamed)}.`,
-      'Correct the name, or add it to DNS.'
-    )
-  if (silent.length > 0)
+  else if (refused) yield reach.skipped('peers_not_started', `Not started yet: ${listPeers(refused)}.`)
+  if (unnamed)
+    yield reach.warning('peers_unnamed', `The host name is not known for ${listPeers(unnamed)}.`, NAME_ADVICE)
+  if (silent)
     yield reach.warning(
       'peers_silent',
-      `No response from ${formatList(silent)}.`,
+      `No response from ${listPeers(silent)}.`,
       'Check that the machines are up, and that firewalls allow those ports.'
     )
   const own = announce.length > 0 ? announce : listen
@@ -146,7 +134,7 @@ export async function* diagnoseReachability(settings: StartSettings, machine: Ma
     ({ multiaddr }) => !isLoopbackMultiaddr(multiaddr) && parseEndpoint(multiaddr).host !== 'localhost'
   )
   if (isSpread && !settings.hasNoReplicas && (listen.every(isLoopbackMultiaddr) || own.every(isLoopbackMultiaddr))) {
-    const at = endpointText(parseEndpoint((listen.every(isLoopbackMultiaddr) ? listen : own)[0] ?? ''))
+    const at = addressText((listen.every(isLoopbackMultiaddr) ? listen : own)[0] ?? '')
     yield reach.critical(
       'loopback_only',
       `Nodes on other machines cannot connect to this one at ${at}.`,
@@ -161,6 +149,9 @@ export async function* diagnoseReachability(settings: StartSettings, machine: Ma
   }
 }
 
+type Peer = { readonly multiaddr: string; readonly label: string }
+
+const listPeers = (peers: readonly Peer[]): string => formatList(peers.map(({ label }) => label))
 const isName = (multiaddr: string): boolean => multiaddr.startsWith('/dns')
 
 /** Resolves the options `--join` and `--mdns` to peer addresses, and yields a diagnosis for each lookup. */
@@ -169,14 +160,13 @@ async function* resolveSources(
   machine: Machine
 ): AsyncGenerator<Diagnosis, readonly string[]> {
   const names = settings.join.filter(isName)
-  const listed = (multiaddrs: readonly string[]): string =>
-    formatList(multiaddrs.map((multiaddr) => endpointText(parseEndpoint(multiaddr))))
+  const listed = (multiaddrs: readonly string[]): string => formatList(multiaddrs.map(addressText))
   const responses = await Promise.all(names.map(async (name) => ({ name, ...(await machine.resolveName(name)) })))
   yield* responses.map(({ name, multiaddrs, error }) => {
     if (error === undefined && multiaddrs.length > 0)
       return reach.ok('name', `${name} resolves to ${listed(multiaddrs)}.`)
     const what = error === undefined ? 'resolves to no address' : `cannot be resolved: ${error}`
-    return reach.warning('peers_unnamed', `${name} ${what}.`, 'Correct the name, or add it to DNS.')
+    return reach.warning('peers_unnamed', `${name} ${what}.`, NAME_ADVICE)
   })
   // An mDNS error is ignored here, because `diagnoseLan` reports it.
   const onLan = settings.hasMdns ? (await machine.searchLan(settings)).multiaddrs : []
@@ -187,39 +177,27 @@ async function* resolveSources(
 }
 
 /** Tries a peer handshake at each open port, which may belong to another program, or to a node with another secret. */
-async function* diagnoseHandshakes(
-  open: ReadonlyArray<{ readonly multiaddr: string; readonly label: string }>,
-  settings: StartSettings,
-  machine: Machine
-): AsyncIterable<Diagnosis> {
-  if (open.length === 0) return
-  const outcomes = await machine.tryHandshakes(
-    open.map(({ multiaddr }) => multiaddr),
-    settings
-  )
-  const [accepting = [], rejecting = [], others = []] = ['accepted', 'wrong_secret', 'unresponsive'].map((wanted) =>
-    open.flatMap(({ label }, at) => (outcomes[at] === wanted ? label : []))
-  )
-  if (accepting.length > 0)
-    yield reach.ok(
-      'peers',
-      `This machine can connect to ${formatList(accepting)}${settings.secret === undefined ? '' : ", with this node's secret"}.`
-    )
-  if (rejecting.length > 0) {
+async function* diagnoseHandshakes(open: Peer[], settings: StartSettings, machine: Machine): AsyncIterable<Diagnosis> {
+  const multiaddrs = open.map(({ multiaddr }) => multiaddr)
+  const outcomes = await machine.tryHandshakes(multiaddrs, settings)
+  const { accepted, wrong_secret: rejecting, unresponsive } = Object.groupBy(open, (_, at) => outcomes[at]!)
+  const withSecret = settings.secret === undefined ? '' : ", with this node's secret"
+  if (accepted) yield reach.ok('peers', `This machine can connect to ${listPeers(accepted)}${withSecret}.`)
+  if (rejecting) {
     const what =
       settings.secret === undefined
-        ? `This node has no secret, but one is needed for ${formatList(rejecting)}.`
-        : `This node's secret is rejected by ${formatList(rejecting)}.`
-    yield (accepting.length > 0 ? reach.warning : reach.critical)(
+        ? `This node has no secret, but one is needed for ${listPeers(rejecting)}.`
+        : `This node's secret is rejected by ${listPeers(rejecting)}.`
+    yield (accepted ? reach.warning : reach.critical)(
       'secret_rejected',
       what,
       'Give all nodes the same secret. To change it without a stop, follow docs/how-to/secret-rotation.md.'
     )
   }
-  if (others.length > 0) {
+  if (unresponsive) {
     yield reach.warning(
       'peers_no_handshake',
-      `The port is open, but no node responds at ${formatList(others)}.`,
+      `The port is open, but no node responds at ${listPeers(unresponsive)}.`,
       'It must be the port for nodes, not the HTTP port. If it is, that node may be frozen or overloaded.'
     )
   }

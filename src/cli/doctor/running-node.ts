@@ -1,12 +1,12 @@
 import { isObject } from '../../client/http/index.ts'
-import { countText, endpointText, isLoopbackMultiaddr, messageOf } from '../../base/index.ts'
+import { countText, isLoopbackMultiaddr, messageOf } from '../../base/index.ts'
 import { formatList } from '../../health/index.ts'
-import { parseEndpoint } from '../requests/addresses.ts'
+import { parseEndpoint, addressText } from '../requests/addresses.ts'
 import { isLoopback } from '../requests/node-client.ts'
 import type { NodeClient } from '../requests/node-client.ts'
 import { parseHealth } from '../commands/check.ts'
 import { formatSkew, isSkewed, SET_THE_CLOCK } from './clock.ts'
-import { createDiagnosisFactories, collect } from './diagnosis.ts'
+import { createDiagnosisFactories } from './diagnosis.ts'
 import type { Area, Diagnosis } from './diagnosis.ts'
 import type { Machine } from './machine.ts'
 import { dial, DIALS_MAX } from './network.ts'
@@ -67,21 +67,13 @@ export async function contact(node: NodeClient, machine: Machine): Promise<Conta
 }
 
 /** Queries a running node about itself and its cluster. */
-export async function* diagnoseRunningNode(reached: Contact, machine: Machine): AsyncIterable<Diagnosis> {
-  const { node, status } = reached
+export async function diagnoseRunningNode(reached: Contact, machine: Machine): Promise<Diagnosis[]> {
+  const { node } = reached
   const failed = (error: unknown): Diagnosis =>
     cluster.warning('no_response', messageOf(error), 'Run this again, or try another node.')
   const checks = [diagnoseHealth(node), diagnoseMembers(reached, machine), diagnoseReadiness(node)]
-  const found = (await Promise.all(checks.map((check) => collect(check).catch(failed)))).flat()
-  const { freeBytes, freeSpace } = status.storage ?? {}
-  yield createDiagnosisFactories('ports').ok('running', `${status.name} is running, and responds at ${node.url}.`)
-  if (freeSpace === 'ample' && typeof freeBytes === 'number')
-    yield createDiagnosisFactories('disk').ok(
-      'node_free_space',
-      `${status.name} has ${formatSize(freeBytes)} above its reserve.`
-    )
-  yield* diagnoseClocks(reached, !found.some(({ area }) => area === 'clock'))
-  yield* found
+  const found = (await Promise.all(checks.map((check) => Array.fromAsync(check).catch(failed)))).flat()
+  return [...diagnoseStatus(reached, !found.some(({ area }) => area === 'clock')), ...found]
 }
 
 async function* diagnoseHealth(node: NodeClient): AsyncIterable<Diagnosis> {
@@ -96,16 +88,20 @@ async function* diagnoseMembers(reached: Contact, machine: Machine): AsyncIterab
   yield* diagnoseVersions(reached.status, members, machine)
 }
 
-function* diagnoseClocks({ clock }: Contact, doMembersAgree: boolean): Iterable<Diagnosis> {
-  const { ok, warning } = createDiagnosisFactories('clock')
-  if (clock === undefined) return
-  if (isSkewed(clock.aheadMs, clock.errorMs))
-    yield warning(
-      'clock_skew',
-      `This machine's clock is ${formatSkew(clock.aheadMs)} the cluster's time.`,
-      SET_THE_CLOCK
+function* diagnoseStatus({ node, status, clock }: Contact, doClocksAgree: boolean): Iterable<Diagnosis> {
+  const { name } = status
+  const { freeBytes, freeSpace } = status.storage ?? {}
+  yield createDiagnosisFactories('ports').ok('running', `${name} is running, and responds at ${node.url}.`)
+  if (freeSpace === 'ample' && typeof freeBytes === 'number')
+    yield createDiagnosisFactories('disk').ok(
+      'node_free_space',
+      `${name} has ${formatSize(freeBytes)} above its reserve.`
     )
-  else if (doMembersAgree) yield ok('clock', 'The clocks of this machine and of the connected members agree.')
+  if (clock === undefined) return
+  const { ok, warning } = createDiagnosisFactories('clock')
+  const skew = `This machine's clock is ${formatSkew(clock.aheadMs)} the cluster's time.`
+  if (isSkewed(clock.aheadMs, clock.errorMs)) yield warning('clock_skew', skew, SET_THE_CLOCK)
+  else if (doClocksAgree) yield ok('clock', 'The clocks of this machine and of the connected members agree.')
 }
 
 /**
@@ -137,7 +133,7 @@ async function* diagnoseReachability(
   if (others.length === 0) return yield ok('alone', `${name} is the only member.`)
   const blocked = others.filter(({ cannotReach }) => cannotReach?.includes(name) === true).map((member) => member.name)
   const responding = others.filter((member) => member.response === 'given' && !blocked.includes(member.name))
-  const addresses = formatList(multiaddrs.map((each) => endpointText(parseEndpoint(each))))
+  const addresses = formatList(multiaddrs.map(addressText))
   if (blocked.length > 0)
     yield warning(
       'not_reached',
@@ -151,21 +147,13 @@ async function* diagnoseReachability(
     )
   // Dial each live member. The nodes themselves would not notice a port that is blocked in one direction, because one
   // connection, in either direction, carries the traffic both ways.
-  const dialled = await Promise.all(
-    members
-      .filter(({ health }) => health === 'alive')
-      .slice(0, DIALS_MAX)
-      .map(async (member) => {
-        const endpoints = member.multiaddrs
-          .filter((each) => isLoopback(node.url) || !isLoopbackMultiaddr(each))
-          .map(parseEndpoint)
-        const results = await Promise.all(endpoints.map(dial))
-        return endpoints[0] === undefined || results.includes('open')
-          ? []
-          : [`${member.name} (${endpointText(endpoints[0])})`]
-      })
-  )
-  const closed = dialled.flat()
+  const dialMember = async (member: Member): Promise<string[]> => {
+    const usable = member.multiaddrs.filter((each) => isLoopback(node.url) || !isLoopbackMultiaddr(each))
+    const results = await Promise.all(usable.map(parseEndpoint).map(dial))
+    return usable[0] === undefined || results.includes('open') ? [] : [`${member.name} (${addressText(usable[0])})`]
+  }
+  const alive = members.filter(({ health }) => health === 'alive').slice(0, DIALS_MAX)
+  const closed = (await Promise.all(alive.map(dialMember))).flat()
   if (closed.length > 0) {
     yield warning(
       'announced_unreachable',
