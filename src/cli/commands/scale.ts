@@ -29,6 +29,7 @@ const REDRAW_EVERY_MS = 250
 const PRINT_EVERY_MS = 1000
 
 const AUTO_TEXT = 'the number of partitions is auto: the cluster splits by itself as members join, and never merges'
+const INTERRUPT_TEXT = 'a plan that has started continues: "gokeydb scale" shows it, "gokeydb scale cancel" cancels it'
 
 /** What `gokeydb scale` should do. */
 export type ScaleAction =
@@ -68,15 +69,8 @@ After "scale auto", the cluster splits by itself as members join; a number turns
   async run({ action, urls, json }, { stdio, connect }) {
     const isChange = action.kind !== 'show' && action.kind !== 'propose'
     const terminal = new Terminal(!json ? stdio.stdout : isChange ? stdio.stderr : { write: () => {} })
-    const plan = await terminal.follow(
-      'a plan that has started continues: "gokeydb scale" shows it, "gokeydb scale cancel" cancels it',
-      () =>
-        scaleCluster(
-          (...words) => connect(urls, ...words),
-          action,
-          Object.assign(terminal, { confirm: createPrompt(stdio) })
-        )
-    )
+    const io = Object.assign(terminal, { confirm: createPrompt(stdio) })
+    const plan = await terminal.follow(INTERRUPT_TEXT, () => scaleCluster(connect.bind(undefined, urls), action, io))
     return json ? jsonText(plan) : EXIT.done
   }
 })
@@ -126,18 +120,10 @@ export async function scaleCluster(
   const command = action.kind === 'show' ? 'scale' : `scale ${'partitions' in action ? action.partitions : action.kind}`
   const node = await connect(command, action.kind === 'propose' ? ['--dry-run'] : [])
   const scaling = new ScalePlanRunner(new ClusterClient(node, io), io)
-  switch (action.kind) {
-    case 'show':
-      return await scaling.show('')
-    case 'propose':
-      return await scaling.show(`?partitions=${action.partitions}`)
-    case 'begin':
-      return await scaling.begin(action.partitions, action.isConfirmed === true)
-    case 'auto':
-      return await scaling.turnAutoOn()
-    case 'cancel':
-      return await scaling.cancel()
-  }
+  if (action.kind === 'begin') return scaling.begin(action.partitions, action.isConfirmed === true)
+  if (action.kind === 'auto') return scaling.turnAutoOn()
+  if (action.kind === 'cancel') return scaling.cancel()
+  return scaling.show(action.kind === 'propose' ? `?partitions=${action.partitions}` : '')
 }
 
 class ScalePlanRunner {

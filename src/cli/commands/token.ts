@@ -2,7 +2,6 @@
 import { didYouMean } from '../../base/index.ts'
 import { show } from '../../config/index.ts'
 import { ONE_NODE_FLAGS, readNodes } from '../requests/addresses.ts'
-import type { NodeClient } from '../requests/node-client.ts'
 import { printText } from '../output/escapes.ts'
 import { jsonText, formatTable, timeText } from '../output/text.ts'
 import type { ArgumentReader } from '../parsing/argument-reader.ts'
@@ -74,10 +73,24 @@ See docs/reference/security.md.`,
   },
   async run({ action, urls, json }, { stdio, connect }) {
     const node = await connect(urls, `token ${action.kind}${action.kind === 'list' ? '' : ' NAME'}`, [])
-    const isFirst = action.kind === 'create' && (await node.call('/v1/rights'))['untilFirstToken'] === true
-    const text = await runToken(node, action, json)
-    if (isFirst) printText(stdio.stderr, `${FIRST_TOKEN_NOTE}\n`)
-    return text
+    if (action.kind === 'revoke') {
+      const body = await node.call(`/v1/tokens?name=${encodeURIComponent(action.name)}`, 'DELETE')
+      return json ? jsonText(body) : `the token ${action.name} is revoked\n`
+    }
+    if (action.kind === 'create') {
+      const isFirst = (await node.call('/v1/rights'))['untilFirstToken'] === true
+      const body = await node.call('/v1/tokens', 'POST', action.request)
+      if (!json && typeof body['token'] !== 'string') throw node.unexpectedResponse(200)
+      if (isFirst) printText(stdio.stderr, `${FIRST_TOKEN_NOTE}\n`)
+      // Stdout gets the secret alone, so that a script can capture it.
+      return json ? jsonText(body) : `${String(body['token'])}\n`
+    }
+    const body = await node.call('/v1/tokens')
+    if (json) return jsonText(body)
+    if (!Array.isArray(body['tokens'])) throw node.unexpectedResponse(200)
+    const rows = (body['tokens'] as Listed[]).map(rowOf)
+    if (rows.length === 0) return `there are no tokens; to make one: ${EXAMPLE}\n`
+    return formatTable([['NAME', 'PERMISSIONS', 'DATABASES', 'CREATED', 'EXPIRES'], ...rows])
   }
 })
 
@@ -113,27 +126,6 @@ function readTokenAction(args: ArgumentReader, words: string[]): TokenAction | u
       ttl: ttlMs && ttlMs / 1000
     }
   }
-}
-
-/**
- * Returns what the command prints on stdout. For `create` that is the secret alone, so that a script can capture it.
- * @throws {Error} if the node rejects the request or does not respond; the message says what to do
- */
-async function runToken(node: NodeClient, action: TokenAction, json: boolean): Promise<string> {
-  const body =
-    action.kind === 'list'
-      ? await node.call('/v1/tokens')
-      : action.kind === 'create'
-        ? await node.call('/v1/tokens', 'POST', action.request)
-        : await node.call(`/v1/tokens?name=${encodeURIComponent(action.name)}`, 'DELETE')
-  if (json) return jsonText(body)
-  if (action.kind === 'revoke') return `the token ${action.name} is revoked\n`
-  const { token: secret, tokens } = body
-  if (typeof secret === 'string') return `${secret}\n`
-  if (!Array.isArray(tokens)) throw node.unexpectedResponse(200)
-  return tokens.length === 0
-    ? `there are no tokens; to make one: ${EXAMPLE}\n`
-    : formatTable([['NAME', 'PERMISSIONS', 'DATABASES', 'CREATED', 'EXPIRES'], ...(tokens as Listed[]).map(rowOf)])
 }
 
 function rowOf({ name, admin, read, write, scripts, db = [], createdAt, expiresAt, expired }: Listed): string[] {
