@@ -1,13 +1,12 @@
 import { DATABASE_MAX } from '../../../protocols/kv/index.ts'
 import { validateCertificate } from '../../client/http/index.ts'
-import type { ClientCertificate } from '../../client/http/index.ts'
 import { importKeys, parseSource, PASSWORD_VARIABLE } from '../../tools/transfer/index.ts'
-import type { Source } from '../../tools/transfer/index.ts'
+import type { Source, SourceOptions } from '../../tools/transfer/index.ts'
 import { looksLikeAddress } from '../requests/addresses.ts'
 import { readPemFile } from '../requests/client-certificate.ts'
 import { BackupCommandRunner, CLUSTER_FLAGS, readCluster } from '../data/backup-command-runner.ts'
 import { ESCAPED_FLAG } from '../data/data-command.ts'
-import { ImportReport } from '../data/import-report.ts'
+import { reportImport } from '../data/import-report.ts'
 import type { ArgumentReader } from '../parsing/argument-reader.ts'
 import { defineCommand } from '../parsing/command.ts'
 
@@ -63,16 +62,16 @@ Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway
   run: ({ source, selection, tlsPaths, replace, dryRun, json, ...address }, context) =>
     new BackupCommandRunner(context).perform(async (run) => {
       const { stdin } = context.stdio
-      const report = new ImportReport(run, { source: source.name, replace, dryRun, json })
-      const { note, onRejection, onOmission } = report
       const tls = readTls(tlsPaths)
       const cluster = dryRun ? undefined : await run.connect(address)
       // Probes the cluster, so that a wrong address or token fails before the source is read, while it is certain that
       // nothing has changed.
       await cluster?.request({ method: 'GET', path: '/v1/rights', effect: 'read' })
-      if (source.name === 'stdin' && stdin.isTTY === true) note('reading lines from the terminal; Ctrl-D ends it')
-      const batches = source.read({ ...selection, ...tls, stdin, timeoutMs: address.timeoutMs, note })
-      return report.finish(await importKeys(batches, { cluster, replace, onRejection, onOmission }, run.progress))
+      return reportImport(run, { source: source.name, replace, dryRun, json }, ({ note, ...listeners }) => {
+        if (source.name === 'stdin' && stdin.isTTY === true) note('reading lines from the terminal; Ctrl-D ends it')
+        const batches = source.read({ ...selection, ...tls, stdin, timeoutMs: address.timeoutMs, note })
+        return importKeys(batches, { cluster, replace, ...listeners }, run.progress)
+      })
     })
 })
 
@@ -88,10 +87,7 @@ function readSource(args: ArgumentReader): Source | undefined {
   return typeof source === 'string' ? args.reject('SOURCE', source) : source
 }
 
-function readTls(paths: ReadonlyArray<string | undefined>): {
-  readonly ca: string | undefined
-  readonly certificate: ClientCertificate | undefined
-} {
+function readTls(paths: ReadonlyArray<string | undefined>): Pick<SourceOptions, 'ca' | 'certificate'> {
   const [ca, cert, key] = paths.map((path, index) => {
     if (path === undefined) return undefined
     const text = readPemFile(`--${TLS_FLAGS[index]}`, path)

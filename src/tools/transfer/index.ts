@@ -1,10 +1,10 @@
 /** Brings keys from other stores into a cluster, and out of it as NDJSON (`DESIGN.md`). */
 export { REASONS } from './import-batch.ts'
-export type { Omission, Reason, RejectedRecord } from './import-batch.ts'
+export type { Reason } from './import-batch.ts'
 export { exportKeys } from './export.ts'
 export { importKeys } from './import.ts'
-export type { ImportResult } from './import.ts'
+export type { ImportRequest, ImportResult } from './import.ts'
 export { entryLine } from './ndjson.ts'
 export { parseSource } from './sources/index.ts'
 export type { Source } from './sources/index.ts'
-export { PASSWORD_VARIABLE } from './sources/source.ts'
+export { PASSWORD_VARIABLE, type SourceOptions } from './sources/source.ts'
