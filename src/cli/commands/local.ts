@@ -101,7 +101,7 @@ export async function runLocal(
     say,
     warn
   })
-  const lab = localLab({ ...resolved, supervisor }, { nowMs, after, say }, keyProofs)
+  const lab = localLab(resolved, supervisor, { nowMs, after, say }, keyProofs)
   const stop = (signal: StopSignal): void => {
     lab.stop()
     supervisor.stop(signal)

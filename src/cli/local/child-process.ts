@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { after as startTimer } from '../../client/database/index.ts'
 import { ALLOCATOR_ENVIRONMENT } from '../../ports/index.ts'
-import { ProcessFreezer } from '../../tools/lab/index.ts'
+import { createFreezer } from '../../tools/lab/index.ts'
 import type { Clock, FaultLab } from '../../tools/lab/index.ts'
 import { splitLines } from './lines.ts'
 import type { Child, ChildEvents, SupervisedNode } from './supervisor.ts'
@@ -41,7 +41,6 @@ export function spawnNode(main: string, node: SupervisedNode, events: ChildEvent
   child.on('message', (message) => {
     lab?.receive(node.name, message)
   })
-  const freezer = new ProcessFreezer(child)
   // A message to a process that has just ended is dropped.
   const send: Child['send'] = (message) => {
     if (child.connected) child.send(message, () => {})
@@ -55,9 +54,7 @@ export function spawnNode(main: string, node: SupervisedNode, events: ChildEvent
         child.on('exit', onEnded).disconnect()
       else child.kill(signal)
     },
-    freeze: (isFrozen) => {
-      freezer.set(isFrozen)
-    },
+    freeze: createFreezer(child),
     send
   }
 }
@@ -66,11 +63,7 @@ export function spawnNode(main: string, node: SupervisedNode, events: ChildEvent
  * Calls `stop` when the supervisor has exited, so that no node keeps running. Does nothing in a process without one.
  */
 export function onSupervisorGone(stop: () => void): void {
-  if (process.connected === undefined) return
-  if (!process.connected) {
-    stop()
-    return
-  }
-  process.once('disconnect', stop)
+  if (process.connected === false) return stop()
+  if (process.connected) process.once('disconnect', stop)
   process.channel?.unref()
 }

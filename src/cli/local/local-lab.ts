@@ -30,35 +30,21 @@ export interface LocalHost {
  */
 const PROOF_REUSED_MS = 20_000
 
-interface LocalCluster {
-  readonly nodes: readonly LocalNode[]
-  readonly layout: Layout
-  readonly supervisor: Supervisor
-}
-
 /**
  * Creates the fault lab for a local cluster. The lab authenticates to each node with that node's key, so that it also
  * works with `network.require_token`.
  */
 export function localLab(
-  { nodes, layout, supervisor }: LocalCluster,
+  { nodes, layout }: { readonly nodes: readonly LocalNode[]; readonly layout: Layout },
+  supervisor: Supervisor,
   io: Clock & { readonly say: (line: string) => void },
   keyProofs: KeyProofs
 ): FaultLab {
-  const proofs = new Map<string, { readonly atMs: number; readonly token: Promise<string | undefined> }>()
+  const proofs = new Map<string, { readonly atMs: number; readonly token: Promise<string> }>()
   const tokenOf = ({ name, dataDirectory }: LocalNode): Promise<string | undefined> => {
-    let proof = proofs.get(name)
-    if (proof === undefined || io.nowMs() - proof.atMs > PROOF_REUSED_MS) {
-      proof = {
-        atMs: io.nowMs(),
-        token: keyProofs(dataDirectory).then(
-          (prove) => prove(),
-          () => undefined
-        )
-      }
-      proofs.set(name, proof)
-    }
-    return proof.token
+    if (io.nowMs() - (proofs.get(name)?.atMs ?? -Infinity) > PROOF_REUSED_MS)
+      proofs.set(name, { atMs: io.nowMs(), token: keyProofs(dataDirectory).then((prove) => prove()) })
+    return proofs.get(name)!.token.catch(() => undefined)
   }
   const endpointOf = async (name: string): Promise<NodeEndpoint | undefined> => {
     const node = nodes.find((each) => each.name === name)

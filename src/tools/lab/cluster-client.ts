@@ -16,22 +16,8 @@ const SILENCE_MS = 3000
 /** The result of a read: undefined if there was no response, and `{ value: undefined }` if the key does not exist. */
 export type Found = { readonly value: string | undefined } | undefined
 
-/**
- * The client of the lab's consistency check. Each request goes to one node, without retries; its promise never rejects.
- */
-export interface ClusterClient {
-  set(
-    node: string,
-    entry: { readonly key: string; readonly value: string; readonly ttlMs: number }
-  ): Promise<WriteOutcome>
-  get(node: string, key: string): Promise<Found>
-  /** Reads up to 128 keys through one node. */
-  getMany(node: string, keys: readonly string[]): Promise<readonly Found[]>
-  deleteMany(node: string, keys: readonly string[]): Promise<void>
-  /** Resolves to whether all keys with the prefix are gone. */
-  deletePrefix(node: string, prefix: string): Promise<boolean>
-  close(): void
-}
+/** The client of the lab's consistency check. Tests replace it with a fake. */
+export type ClusterClient = Pick<HttpClusterClient, keyof HttpClusterClient>
 
 export interface NodeEndpoint {
   readonly url: string
@@ -40,8 +26,11 @@ export interface NodeEndpoint {
 
 type Reply = { readonly status: number; readonly body: string } | 'unsent' | 'unresponsive'
 
-/** A minimal HTTP client. The library's retries and failover would hide the responses that have to be verified. */
-export class HttpClusterClient implements ClusterClient {
+/**
+ * Each request goes to one node, and its promise never rejects. The library's retries and failover would hide the
+ * responses that have to be verified.
+ */
+export class HttpClusterClient {
   readonly #endpointOf: (node: string) => Promise<NodeEndpoint | undefined>
   /**
    * Skips certificate verification: the peer is our own child process on this machine, and its certificate need not
@@ -55,7 +44,7 @@ export class HttpClusterClient implements ClusterClient {
     this.#endpointOf = endpointOf
   }
 
-  async set(node: string, { key, value, ttlMs }: Parameters<ClusterClient['set']>[1]): Promise<WriteOutcome> {
+  async set(node: string, { key, value, ttlMs }: { key: string; value: string; ttlMs: number }): Promise<WriteOutcome> {
     const reply = await this.#request(node, 'POST', `/set?ttl=${ttlMs / 1000}&`, { key, value })
     if (typeof reply === 'string') return reply === 'unsent' ? 'rejected' : 'unknown'
     if (reply.status === 200) return 'acknowledged'
@@ -69,17 +58,15 @@ export class HttpClusterClient implements ClusterClient {
     return parseError(parseObject(reply.body))?.code === 'key_missing' ? { value: undefined } : undefined
   }
 
+  /** Reads up to 128 keys through one node. */
   async getMany(node: string, keys: readonly string[]): Promise<readonly Found[]> {
     const reply = await this.#batch(node, 'get', keys)
     const results = typeof reply === 'string' ? undefined : parseObject(reply.body)?.['results']
     return keys.map((_key, index) => {
       const result: unknown = Array.isArray(results) ? results[index] : undefined
-      if (!isObject(result)) return undefined
-      return typeof result['value'] === 'string'
-        ? { value: result['value'] }
-        : result['missing'] === true
-          ? { value: undefined }
-          : undefined
+      const { value, missing } = isObject(result) ? result : {}
+      if (typeof value === 'string') return { value }
+      return missing === true ? { value: undefined } : undefined
     })
   }
 
@@ -87,6 +74,7 @@ export class HttpClusterClient implements ClusterClient {
     await this.#batch(node, 'delete', keys)
   }
 
+  /** Resolves to whether all keys with the prefix are gone. */
   async deletePrefix(node: string, prefix: string): Promise<boolean> {
     const reply = await this.#request(node, 'DELETE', `/v1/kv?prefix=${encodeURIComponent(prefix)}&`)
     return typeof reply !== 'string' && reply.status === 200

@@ -2,7 +2,7 @@
 export type { Clock, Timer } from './clock.ts'
 export { HttpClusterClient } from './cluster-client.ts'
 export type { NodeEndpoint } from './cluster-client.ts'
-export { ProcessFreezer } from './process-freezer.ts'
+export { createFreezer } from './process-freezer.ts'
 export { FaultLab } from './fault-lab.ts'
 export type { Processes, ProcessState } from './fault-lab.ts'
 export type { LabResponse, LabCall, ToNode } from './messages.ts'

@@ -7,32 +7,23 @@ import type { ChildProcess } from 'node:child_process'
 const GUARD = 'process.stdin.on("close", () => { process.kill(Number(process.argv[1]), "SIGCONT") }).resume()'
 
 /**
- * Freezes and thaws one child process. A frozen node cannot notice that its supervisor was killed, and would hold its
- * ports for ever. So for as long as it is frozen, a small process stands by to thaw it.
+ * Returns a function that freezes or thaws a child process. A frozen node cannot notice that its supervisor was killed,
+ * and would hold its ports for ever. So for as long as it is frozen, a small process stands by to thaw it.
  */
-export class ProcessFreezer {
-  readonly #child: ChildProcess
-  #guard: ChildProcess | undefined
-
-  constructor(child: ChildProcess) {
-    this.#child = child
-    child.on('exit', () => {
-      this.#dismissGuard()
-    })
+export function createFreezer(child: ChildProcess): (isFrozen: boolean) => void {
+  let guard: ChildProcess | undefined
+  const dismissGuard = (): void => {
+    guard?.kill('SIGKILL')
+    guard = undefined
   }
-
-  set(isFrozen: boolean): void {
+  child.on('exit', dismissGuard)
+  return (isFrozen) => {
     if (isFrozen)
-      this.#guard ??= spawn(process.execPath, ['-e', GUARD, String(this.#child.pid)], {
+      guard ??= spawn(process.execPath, ['-e', GUARD, String(child.pid)], {
         detached: true,
         stdio: ['pipe', 'ignore', 'ignore']
       }).on('error', () => {})
-    this.#child.kill(isFrozen ? 'SIGSTOP' : 'SIGCONT')
-    if (!isFrozen) this.#dismissGuard()
-  }
-
-  #dismissGuard(): void {
-    this.#guard?.kill('SIGKILL')
-    this.#guard = undefined
+    child.kill(isFrozen ? 'SIGSTOP' : 'SIGCONT')
+    if (!isFrozen) dismissGuard()
   }
 }
