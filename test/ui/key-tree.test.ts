@@ -1,7 +1,14 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import * as fc from 'fast-check'
 import type { Bytes } from '../../src/ui/keys/bytes.ts'
-import { type Change, KeyTree, OPEN_FOLDER_COUNT_MAX, PAGE_ENTRY_COUNT, type Scan } from '../../src/ui/keys/key-tree.ts'
+import {
+  type Change,
+  KeyTree,
+  OPEN_FOLDER_COUNT_MAX,
+  PAGE_ENTRY_COUNT,
+  type Row,
+  type Scan
+} from '../../src/ui/keys/key-tree.ts'
 import { type Watch, followChanges } from '../../src/ui/keys/live-changes.ts'
 import { expect, suite } from '../harness.ts'
 import { eventually } from '../process/processes.ts'
@@ -33,7 +40,7 @@ class KeyTreeFixture {
       if (this.failure !== undefined) throw this.failure
       return { keys: page.map((key) => ({ key: bytes(key), revision: 1 })), hasMore: found.length > page.length }
     }
-    this.tree = new KeyTree({ scan, prefix: bytes(''), separators: '/:', isReversed, onChange: () => {} })
+    this.tree = new KeyTree(scan, { prefix: bytes(''), separators: '/:', isReversed })
   }
 
   change(kind: 'set' | 'delete', key: string): void {
@@ -42,8 +49,13 @@ class KeyTreeFixture {
     this.tree.apply([{ kind, key: bytes(key), revision: 2 }])
   }
 
+  rows(): readonly Row[] {
+    this.tree.publish()
+    return this.tree.rows.value
+  }
+
   lines(): string[] {
-    return this.tree.rows().map((row) => ' '.repeat(row.depth) + ('name' in row ? row.name : `(${row.kind})`))
+    return this.rows().map((row) => ' '.repeat(row.depth) + ('name' in row ? row.name : `(${row.kind})`))
   }
 }
 
@@ -134,7 +146,7 @@ suite('the tree of keys', ({ test }) => {
         const world = new KeyTreeFixture(keys, 2, isReversed)
         const running = [world.tree.refresh()]
         for (const [kind, key, choice] of steps) {
-          const folders = world.tree.rows().flatMap((row) => (row.kind === 'folder' ? row.entry.key : []))
+          const folders = world.rows().flatMap((row) => (row.kind === 'folder' ? row.entry.key : []))
           if (kind === 'set') world.change(kind, key)
           else if (kind === 'delete') world.change(kind, [...world.keys][choice % world.keys.size] ?? key)
           else if (kind === 'open' && folders.length > 0)
@@ -147,8 +159,7 @@ suite('the tree of keys', ({ test }) => {
         for (let round = 0; round < 20; round++) await world.tree.dropEmptyFolders()
         const fresh = new KeyTreeFixture([...world.keys], Infinity, isReversed)
         await fresh.tree.refresh()
-        for (const row of world.tree.rows())
-          if (row.kind === 'folder' && row.isOpen) await fresh.tree.open(row.entry.key)
+        for (const row of world.rows()) if (row.kind === 'folder' && row.isOpen) await fresh.tree.open(row.entry.key)
         expect.equal(world.lines(), fresh.lines())
       }),
       { seed: 24, numRuns: 500 }

@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import type { Json, Rates } from '../../health/index.ts'
 import { formatList } from '../../health/words.ts'
 import { live, useStore } from '../api/index.ts'
-import { formatCount, formatMs } from '../parts/index.ts'
+import { formatCount, formatMs, Figures } from '../parts/index.ts'
 import { type ActivityWithHistory, POLL_MS, type Sample } from './use-activity.ts'
 
 interface Figure {
@@ -39,32 +39,21 @@ const CROSS_PARTITION_FIGURES: readonly Figure[] = [
 ]
 
 /** The cluster's request rates and latencies, each with a chart. */
-export function Traffic({
-  activity: { data, error, samples }
-}: {
-  readonly activity: ActivityWithHistory
-}): JSX.Element {
+export function Traffic({ data, error, samples }: ActivityWithHistory): JSX.Element {
   const hasContact = useStore(live).error === undefined
   const rates = hasContact && error === undefined ? data?.total : undefined
   const missing = rates && data?.nodes.flatMap(({ name, rates }) => (rates === null ? name : []))
-  const renderRow = (label: string, figures: readonly Figure[]): JSX.Element => (
-    <section aria-label={label}>
-      <dl class="activity-figures">
-        {figures.map((figure) => {
-          const value = rates === undefined ? undefined : figure.valueOf(rates)
-          return (
-            <div class="card">
-              <dt>{figure.title}</dt>
-              <dd>
-                <span class="value">{value === undefined ? '–' : figure.format(value)}</span>{' '}
-                {rates !== undefined && <small class="muted">{figure.remarkOf?.(rates)}</small>}
-                <Curve samples={samples} figure={figure} />
-              </dd>
-            </div>
-          )
-        })}
-      </dl>
-    </section>
+  const measure = (figure: Figure) => {
+    const value = rates && figure.valueOf(rates)
+    return {
+      title: figure.title,
+      value: value === undefined ? undefined : figure.format(value),
+      remark: rates && figure.remarkOf?.(rates),
+      chart: <Curve samples={samples} figure={figure} />
+    }
+  }
+  const renderRow = (label: string, row: readonly Figure[]): JSX.Element => (
+    <Figures label={label} figures={row.map(measure)} />
   )
   return (
     <>
@@ -85,18 +74,15 @@ function Curve({ samples, figure }: { readonly samples: readonly Sample[]; reado
   const endMs = samples.at(-1)?.atMs ?? 0
   const spanMs = Math.max(POLL_MS, endMs - (samples[0]?.atMs ?? 0))
   const highest = Math.max(0, ...samples.map(({ rates }) => figure.valueOf(rates) ?? 0))
-  const runs: Array<Array<readonly [string, string]>> = []
+  const runs: Array<Array<readonly [x: string, y: string]>> = []
   let lastMs = -Infinity
   for (const { atMs, rates } of samples) {
     const value = figure.valueOf(rates)
     if (value === undefined) continue
     if (atMs - lastMs > GAP_MS) runs.push([])
-    runs
-      .at(-1)
-      ?.push([
-        (WIDTH * (1 - (endMs - atMs) / spanMs)).toFixed(1),
-        (HEIGHT - 2 - ((HEIGHT - 8) * value) / (highest || 1)).toFixed(1)
-      ])
+    const x = WIDTH * (1 - (endMs - atMs) / spanMs)
+    const y = HEIGHT - 2 - ((HEIGHT - 8) * value) / (highest || 1)
+    runs.at(-1)?.push([x.toFixed(1), y.toFixed(1)])
     lastMs = atMs
   }
   const label = `In the last ${formatMs(spanMs)} at most ${figure.format(highest)}`

@@ -36,7 +36,7 @@ export function ActivityView(): JSX.Element {
   return (
     <>
       {hasContact && <ErrorNotice error={activity.error} />}
-      <Traffic activity={activity} />
+      <Traffic {...activity} />
       {report !== undefined && (
         <>
           <div class="row end">
@@ -97,18 +97,14 @@ function barColumn<Row>(
   return { title, cell, isNumber: true }
 }
 
-function MasterOf({ partition }: { readonly partition: number }): JSX.Element {
-  return <>{useStore(live).overview?.partitions[partition]?.master ?? '–'}</>
-}
-
-const PARTITION_COLUMNS: ReadonlyArray<Column<{ readonly partition: number }>> = [
-  { title: 'Partition', cell: ({ partition }) => partition },
-  { title: 'Master', cell: ({ partition }) => <MasterOf partition={partition} /> }
-]
-
 function Rankings({ report, rowCount }: { readonly report: Report; readonly rowCount: number }): JSX.Element {
   const { hotKeys, slowKeys, hotPartitions, slowPartitions } = report
-  const isPartitioned = useStore(live).overview?.partitions.length !== 1
+  const partitions = useStore(live).overview?.partitions
+  const isPartitioned = partitions?.length !== 1
+  const partitionColumns: ReadonlyArray<Column<{ readonly partition: number }>> = [
+    { title: 'Partition', cell: ({ partition }) => partition },
+    { title: 'Master', cell: ({ partition }) => partitions?.[partition]?.master ?? '–' }
+  ]
   const { data: permissions } = usePermissions()
   const seesAll = permissions?.db.length === 0 && readsAll(permissions)
   const span = `last ${pluralize(report.windowSeconds, 'second')}`
@@ -129,7 +125,7 @@ function Rankings({ report, rowCount }: { readonly report: Report; readonly rowC
     </Card>
   )
   return (
-    <div class="columns activity-lists">
+    <div class="columns">
       {ranking(['Hottest keys', 'Keys by requests', `${span}, estimated from a sample`], hotKeys, idOf, [
         { title: 'Key', cell: keyLink },
         { title: 'Partition', cell: ({ partition }) => partition, isNumber: true },
@@ -150,12 +146,12 @@ function Rankings({ report, rowCount }: { readonly report: Report; readonly rowC
       )}
       {isPartitioned &&
         ranking(['Hottest partitions', 'Partitions by requests'], hotPartitions, ({ partition }) => partition, [
-          ...PARTITION_COLUMNS,
+          ...partitionColumns,
           barColumn('Per second', hotPartitions, (row) => row.perSecond)
         ])}
       {isPartitioned &&
         ranking(['Slowest partitions', 'Partitions by latency'], slowPartitions, ({ partition }) => partition, [
-          ...PARTITION_COLUMNS,
+          ...partitionColumns,
           { title: 'Slowest', cell: ({ maxMs }) => formatMs(maxMs), isNumber: true },
           barColumn('Mean', slowPartitions, (row) => row.meanMs, formatMs)
         ])}

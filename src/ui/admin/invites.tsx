@@ -9,15 +9,16 @@ import {
   Confirm,
   DurationField,
   FormDialog,
-  Notice,
   ErrorNotice,
   Table,
   announce,
   pluralize,
   formatDate,
-  parseSeconds
+  parseSeconds,
+  TextNotice
 } from '../parts/index.ts'
 import { SecretDialog } from './secret.tsx'
+import type { CreateProps } from './secret.tsx'
 
 interface Invite {
   readonly key: string
@@ -35,7 +36,7 @@ const COLUMNS: ReadonlyArray<Column<Invite>> = [
   {
     title: 'Public key',
     cell: ({ key }) => (
-      <span class="mono admin-key" title={key}>
+      <span class="mono nowrap" title={key}>
         …{key.slice(-8)}
       </span>
     )
@@ -59,34 +60,16 @@ export function Invites(): JSX.Element {
     reload()
   }
   const unusedCount = data?.invites.filter(({ state }) => state === 'unused').length ?? 0
+  const opener = (what: typeof doing, label: string, kind: 'plain' | 'quiet' = 'plain'): JSX.Element => (
+    <Button kind={kind} onClick={() => setDoing(what)}>
+      {label}
+    </Button>
+  )
   const actions = data && (
     <>
-      {data.required && (
-        <Button
-          kind="quiet"
-          onClick={() => {
-            setDoing('off')
-          }}
-        >
-          Stop requiring invites
-        </Button>
-      )}
-      {unusedCount > 0 && (
-        <Button
-          onClick={() => {
-            setDoing('cancel')
-          }}
-        >
-          Cancel unused invites
-        </Button>
-      )}
-      <Button
-        onClick={() => {
-          setDoing('create')
-        }}
-      >
-        New invite
-      </Button>
+      {data.required && opener('off', 'Stop requiring invites', 'quiet')}
+      {unusedCount > 0 && opener('cancel', 'Cancel unused invites')}
+      {opener('create', 'New invite')}
     </>
   )
   return (
@@ -161,15 +144,7 @@ export function Invites(): JSX.Element {
   )
 }
 
-function NewInvite({
-  isFirst,
-  onMade,
-  onClose
-}: {
-  readonly isFirst: boolean
-  readonly onMade: (made: Made) => void
-  readonly onClose: () => void
-}): JSX.Element {
+function NewInvite({ isFirst, onMade, onClose }: CreateProps<Made>): JSX.Element {
   const [expiry, setExpiry] = useState('')
   const create = async (): Promise<void> => {
     onMade(await requestJson<Made>('/v1/invites', { method: 'POST', query: { ttl: parseSeconds(expiry) } }))
@@ -177,12 +152,10 @@ function NewInvite({
   return (
     <FormDialog title="Invite a node" action="Create" onSubmit={create} onClose={onClose}>
       {isFirst && (
-        <Notice tone="warning">
-          <p>
-            <b>From this invite on, only invited nodes are admitted</b>, even if they know the secret or are in the
-            configuration file. Present members stay.
-          </p>
-        </Notice>
+        <TextNotice tone="warning">
+          <b>From this invite on, only invited nodes are admitted</b>, even if they know the secret or are in the
+          configuration file. Present members stay.
+        </TextNotice>
       )}
       <DurationField
         hint="Leave it empty for 10 minutes. The most is 30 days."

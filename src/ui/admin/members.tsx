@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import type { Json, OverviewMember } from '../../health/index.ts'
 import { live, requestJson, useStore } from '../api/index.ts'
 import { stateOf } from '../cluster/nodes.tsx'
-import { Badge, Button, Card, type Column, Confirm, Notice, Table, announce, pluralize } from '../parts/index.ts'
+import { Badge, Button, Card, type Column, Confirm, Table, announce, pluralize, TextNotice } from '../parts/index.ts'
 
 type Member = Json<OverviewMember>
 
@@ -81,23 +81,21 @@ export function Members(): JSX.Element {
               A node that has left stops permanently.
             </p>
           ) : (
-            <Notice tone="warning">
-              <p>
-                {target.name} does not respond, so it counts as permanently lost.{' '}
-                {!isIrreplaceable && 'Its replicas are rebuilt from the other members. '}
-                If the configuration file places its replicas, they wait for a new node of the same name.
-              </p>
-            </Notice>
+            <TextNotice tone="warning">
+              {target.name} does not respond, so it counts as permanently lost.{' '}
+              {!isIrreplaceable && 'Its replicas are rebuilt from the other members. '}
+              If the configuration file places its replicas, they wait for a new node of the same name.
+            </TextNotice>
           )}
           {isIrreplaceable && (
-            <Notice tone="warning">
-              <p>No other node can take its replicas. Until you add one, its keys have one copy less.</p>
-            </Notice>
+            <TextNotice tone="warning">
+              No other node can take its replicas. Until you add one, its keys have one copy less.
+            </TextNotice>
           )}
           {target.self && (
-            <Notice tone="warning">
-              <p>This page comes from {target.name}. Afterwards, open it at another node.</p>
-            </Notice>
+            <TextNotice tone="warning">
+              This page comes from {target.name}. Afterwards, open it at another node.
+            </TextNotice>
           )}
         </Confirm>
       )}

@@ -10,14 +10,15 @@ import {
   Card,
   type Column,
   Confirm,
-  Field,
   Notice,
   ErrorNotice,
   Table,
   announce,
   pluralize,
   formatBytes,
-  formatCount
+  formatCount,
+  SelectField,
+  TextNotice
 } from '../parts/index.ts'
 
 const PARTITION_COUNTS = Array.from({ length: 11 }, (_, power) => 2 ** power)
@@ -62,18 +63,12 @@ export function Scale(): JSX.Element {
 
 function LastPlan(): JSX.Element | null {
   const { data: plan } = useJson<Json<PlanReport>>('/v1/cluster/plan', 2000)
-  const text =
-    plan?.state === 'done'
-      ? 'The plan is done.'
-      : plan?.state === 'cancelled'
-        ? `The plan was cancelled: ${plan.reason}.`
-        : undefined
-  if (plan === undefined || text === undefined) return null
+  if (plan?.state !== 'done' && plan?.state !== 'cancelled') return null
   return (
     <div role="status">
-      <Notice tone={plan.state === 'done' ? 'ok' : 'warning'}>
-        <p>{text}</p>
-      </Notice>
+      <TextNotice tone={plan.state === 'done' ? 'ok' : 'warning'}>
+        {plan.state === 'done' ? 'The plan is done.' : `The plan was cancelled: ${plan.reason}.`}
+      </TextNotice>
     </div>
   )
 }
@@ -107,11 +102,7 @@ function AutoSetting({ overview }: { readonly overview: Json<Overview> }): JSX.E
           {autoPartitions ? `Keep ${pluralize(partitions.length, 'partition')}` : 'Split automatically'}
         </Button>
       </div>
-      {placementAdvice && (
-        <Notice tone="info">
-          <p>{withCommands(placementAdvice.replace(/^the /, 'The '))}.</p>
-        </Notice>
-      )}
+      {placementAdvice && <TextNotice>{withCommands(placementAdvice.replace(/^the /, 'The '))}.</TextNotice>}
       <ErrorNotice error={error} />
     </>
   )
@@ -139,29 +130,21 @@ function ScaleForm({ now, onStarted }: { readonly now: number; readonly onStarte
     <>
       <p class="muted">The cluster has {pluralize(now, 'partition')}, and stays in service while that changes.</p>
       <form class="row admin-scale-form" onSubmit={dryRun}>
-        <Field label="Partitions">
-          {(control) => (
-            <select
-              {...control}
-              value={partitions}
-              onChange={(event) => {
-                setPartitions(Number(event.currentTarget.value))
-              }}
-            >
-              {PARTITION_COUNTS.map((count) => (
-                <option value={count} disabled={count === now}>
-                  {formatCount(count)}
-                  {count === now && ' (now)'}
-                </option>
-              ))}
-            </select>
-          )}
-        </Field>
+        <SelectField
+          label="Partitions"
+          options={PARTITION_COUNTS.map((count) => [
+            count,
+            `${formatCount(count)}${count === now ? ' (now)' : ''}`,
+            count === now
+          ])}
+          value={partitions}
+          onChange={(count) => setPartitions(Number(count))}
+        />
         <Button type="submit" isBusy={isBusy}>
           Dry run
         </Button>
       </form>
-      <div role="status">{proposed !== undefined && <Summary plan={proposed} />}</div>
+      <div role="status">{proposed !== undefined && <Summary {...proposed} />}</div>
       {proposed !== undefined && <Steps steps={nameSteps(proposed)} />}
       <ErrorNotice error={error} />
       {proposed !== undefined && (
@@ -194,14 +177,9 @@ function ScaleForm({ now, onStarted }: { readonly now: number; readonly onStarte
   )
 }
 
-function Summary({
-  plan: { steps, bytes, left, waitingFor, warning }
-}: {
-  readonly plan: Json<PlanReport>
-}): JSX.Element {
-  const kinds = KINDS.map((kind) => [left.filter((step) => step.kind === kind).length, kind] as const).flatMap(
-    ([count, kind]) => (count === 0 ? [] : pluralize(count, kind))
-  )
+function Summary({ steps, bytes, left, waitingFor, warning }: Json<PlanReport>): JSX.Element {
+  const byKind = Object.groupBy(left, ({ kind }) => kind)
+  const kinds = KINDS.flatMap((kind) => (byKind[kind] ? pluralize(byKind[kind].length, kind) : []))
   return (
     <Notice tone={waitingFor === '' && !warning ? 'info' : 'warning'}>
       <p>

@@ -2,6 +2,14 @@ import type { ComponentChildren, JSX } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { Button, Dialog, Field } from '../parts/index.ts'
 
+/** The props of a dialog that makes a token or an invite. */
+export interface CreateProps<Made> {
+  /** Whether it is the cluster's first, which changes who is admitted. */
+  readonly isFirst: boolean
+  readonly onMade: (made: Made) => void
+  readonly onClose: () => void
+}
+
 interface Props {
   readonly title: string
   readonly label: string

@@ -10,16 +10,17 @@ import {
   Confirm,
   DurationField,
   FormDialog,
-  Notice,
   ErrorNotice,
   Table,
   announce,
   formatDate,
   parseSeconds,
-  TextField
+  TextField,
+  TextNotice
 } from '../parts/index.ts'
 import { SecretDialog } from './secret.tsx'
 import { type TokenForm, tokenRequest } from './token-request.ts'
+import type { CreateProps } from './secret.tsx'
 
 interface Token extends TokenPermissions {
   readonly scripts: boolean
@@ -78,8 +79,8 @@ export function Tokens({ own }: { readonly own: TokenPermissions }): JSX.Element
           <Badge tone="warning">administrator</Badge>
         ) : (
           <>
-            <Patterns right="write" patterns={token.write} />
-            <Patterns right="read" patterns={token.read} />
+            {patternsOf(token, 'write')}
+            {patternsOf(token, 'read')}
             {token.scripts && <Badge>scripts</Badge>}
           </>
         )
@@ -137,9 +138,7 @@ export function Tokens({ own }: { readonly own: TokenPermissions }): JSX.Element
       {doing?.kind === 'create' && (
         <NewToken
           isFirst={isFirst}
-          onClose={() => {
-            setDoing(undefined)
-          }}
+          onClose={end}
           onMade={(made) => {
             setDoing(undefined)
             shownToken.set(made)
@@ -165,9 +164,7 @@ export function Tokens({ own }: { readonly own: TokenPermissions }): JSX.Element
         >
           <p>Clients that use it are rejected from now on, and their watches end. This cannot be undone.</p>
           {doing.name === ownName && (
-            <Notice tone="warning">
-              <p>You are signed in with this token, and will need another.</p>
-            </Notice>
+            <TextNotice tone="warning">You are signed in with this token, and will need another.</TextNotice>
           )}
         </Confirm>
       )}
@@ -175,24 +172,17 @@ export function Tokens({ own }: { readonly own: TokenPermissions }): JSX.Element
   )
 }
 
-function Patterns({
-  right,
-  patterns
-}: {
-  readonly right: string
-  readonly patterns: readonly string[]
-}): JSX.Element | null {
-  return patterns.length === 0 ? null : (
+const patternsOf = (token: Token, right: 'read' | 'write'): JSX.Element | null =>
+  token[right].length === 0 ? null : (
     <div class="admin-patterns">
       <span class="muted">{right}</span>{' '}
-      {patterns.map((pattern) => (
+      {token[right].map((pattern) => (
         <>
           <bdi class="mono">{pattern}</bdi>{' '}
         </>
       ))}
     </div>
   )
-}
 
 const LABELS = {
   name: 'Name',
@@ -202,15 +192,7 @@ const LABELS = {
   db: 'Databases'
 }
 
-function NewToken({
-  isFirst,
-  onMade,
-  onClose
-}: {
-  readonly isFirst: boolean
-  readonly onMade: (made: Made) => void
-  readonly onClose: () => void
-}): JSX.Element {
+function NewToken({ isFirst, onMade, onClose }: CreateProps<Made>): JSX.Element {
   const [form, setForm] = useState<TokenForm>({
     name: '',
     isAdmin: isFirst,
@@ -237,12 +219,10 @@ function NewToken({
   return (
     <FormDialog title="New token" action="Create" onSubmit={create} onClose={onClose}>
       {isFirst && (
-        <Notice tone="warning">
-          <p>
-            From the first token on, every client needs one, also on the machines of the nodes. So this one is an
-            administrator's, and this tab signs in with it. Make the tokens of your applications next.
-          </p>
-        </Notice>
+        <TextNotice tone="warning">
+          From the first token on, every client needs one, also on the machines of the nodes. So this one is an
+          administrator's, and this tab signs in with it. Make the tokens of your applications next.
+        </TextNotice>
       )}
       <TextField
         label={LABELS.name}

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import type { TokenPermissions } from '../api/index.ts'
-import { Card, useKeptFocus } from '../parts/index.ts'
+import { Card, Cards } from '../parts/index.ts'
 import { SignIn } from '../shell/sign-in.tsx'
 import { withPermissions } from '../keys/databases.tsx'
 import { Invites } from './invites.tsx'
@@ -21,18 +21,14 @@ function Admin({ permissions }: { readonly permissions: TokenPermissions }): JSX
       </Card>
     )
   }
-  return <Administration own={permissions} />
-}
-
-function Administration({ own }: { readonly own: TokenPermissions }): JSX.Element {
   return (
-    <div ref={useKeptFocus()} class="stack">
-      <div class="columns admin-columns">
+    <Cards>
+      <div class="columns">
         <Scale />
         <Members />
       </div>
-      <Tokens own={own} />
+      <Tokens own={permissions} />
       <Invites />
-    </div>
+    </Cards>
   )
 }

@@ -44,24 +44,21 @@ export const isComplete = ({ members, partitions }: Seen): boolean =>
 export const isInProgress = (plan: Seen['plan'] | undefined): boolean =>
   plan?.state === 'running' || plan?.state === 'cancelling'
 
+const PLAN_EVENTS: Readonly<Record<string, readonly [Change['tone'], string]>> = {
+  running: ['info', 'has begun'],
+  done: ['ok', 'is done'],
+  cancelling: ['warning', 'is being reverted'],
+  cancelled: ['info', 'was cancelled']
+}
+
 function planChanges(before: Seen['plan'], after: Seen['plan']): Change[] {
   if (after === null || JSON.stringify(before) === JSON.stringify(after)) return []
   const name =
     after.from === after.to
       ? 'The plan to move replicas'
       : `Scaling from ${after.from} to ${countText(after.to, 'partition')}`
-  switch (after.state) {
-    case 'running':
-      return [{ tone: 'info', text: `${name} has begun`, places: [] }]
-    case 'done':
-      return [{ tone: 'ok', text: `${name} is done`, places: [] }]
-    case 'cancelling':
-      return [{ tone: 'warning', text: `${name} is being reverted`, places: [] }]
-    case 'cancelled':
-      return [{ tone: 'info', text: `${name} was cancelled`, places: [] }]
-    default:
-      return []
-  }
+  const event = PLAN_EVENTS[after.state]
+  return event === undefined ? [] : [{ tone: event[0], text: `${name} ${event[1]}`, places: [] }]
 }
 
 /** The text of each member event, in singular and plural. */
@@ -154,32 +151,19 @@ function partitionChanges(before: Seen, after: Seen): Change[] {
       groups.size > LINES_PER_KIND_MAX ? [[`${groups.size} nodes`, [...groups.values()].flat()]] : [...groups]
     return lines.map(([node, group]) => ({
       tone,
-      text: words(
-        node,
-        partitionsText(
-          group.map(({ is }) => is.partition).sort((a, b) => a - b),
-          total
-        )
-      ),
-      places: group.map(({ is }) => is.buckets),
+      text: words(node, partitionsText(numbersOf(group, 'is'), total)),
+      places: placesOf(group),
       ...(tone === 'ok' && { newMaster: node })
     }))
   }
+  const split = pairs.filter(({ was, is }) => sizeOf(is) < sizeOf(was))
+  const merged = pairs.filter(({ was, is }) => sizeOf(is) > sizeOf(was))
+  const [parents, results] = [numbersOf(split, 'was'), numbersOf(merged, 'is')]
   return [
+    ...reshaped(split, `Split ${partitionsText(parents, before.partitions.length)}: there are now ${total}`),
     ...reshaped(
-      pairs.filter(({ was, is }) => sizeOf(is) < sizeOf(was)),
-      (group) => {
-        const parents = [...new Set(group.map(({ was }) => was.partition))]
-        return `Split ${partitionsText(parents, before.partitions.length)}: there are now ${total}`
-      }
-    ),
-    ...reshaped(
-      pairs.filter(({ was, is }) => sizeOf(is) > sizeOf(was)),
-      (group) =>
-        `Merged into ${partitionsText(
-          group.map(({ is }) => is.partition),
-          total
-        )}: there ${total === 1 ? 'is' : 'are'} now ${total}`
+      merged,
+      `Merged into ${partitionsText(results, total)}: there ${total === 1 ? 'is' : 'are'} now ${total}`
     ),
     ...tell(
       'warning',
@@ -218,8 +202,11 @@ function partitionChanges(before: Seen, after: Seen): Change[] {
   ]
 }
 
-const reshaped = (group: readonly Pair[], words: (group: readonly Pair[]) => string): Change[] =>
-  group.length === 0 ? [] : [{ tone: 'info', text: words(group), places: group.map(({ is }) => is.buckets) }]
+const placesOf = (group: readonly Pair[]): Change['places'] => group.map(({ is }) => is.buckets)
+const numbersOf = (group: readonly Pair[], side: keyof Pair): number[] =>
+  [...new Set(group.map((pair) => pair[side].partition))].sort((a, b) => a - b)
+const reshaped = (group: readonly Pair[], text: string): Change[] =>
+  group.length === 0 ? [] : [{ tone: 'info', text, places: placesOf(group) }]
 
 /** Groups items by key, and leaves out those whose key is undefined. */
 function groupBy<Item, Key>(items: readonly Item[], keyOf: (item: Item) => Key | undefined): Map<Key, Item[]> {

@@ -26,6 +26,9 @@ export function HealthSummary({
   readonly isStale: boolean
 }): JSX.Element {
   const tone = isStale ? 'info' : status
+  const transfers = members.flatMap(({ name, replicaTransfer }) =>
+    replicaTransfer ? { name, ...replicaTransfer } : []
+  )
   return (
     <section class={`cluster-verdict ${tone}`} aria-label="Health">
       <StatusIcon tone={tone} />
@@ -45,20 +48,14 @@ export function HealthSummary({
           </ul>
         )}
         {!isStale &&
-          members
-            .flatMap(({ name, replicaTransfer }) =>
-              !replicaTransfer ? (
-                []
-              ) : (
-                <label key={name} class="cluster-transfer">
-                  <progress value={replicaTransfer.done} max={replicaTransfer.total} />
-                  <small class="muted">
-                    {name}: {replicaTransfer.done} of {pluralize(replicaTransfer.total, 'partition')}
-                  </small>
-                </label>
-              )
-            )
-            .slice(0, BAR_COUNT_MAX)}
+          transfers.slice(0, BAR_COUNT_MAX).map(({ name, done, total }) => (
+            <label key={name} class="cluster-transfer">
+              <progress value={done} max={total} />
+              <small class="muted">
+                {name}: {done} of {pluralize(total, 'partition')}
+              </small>
+            </label>
+          ))}
       </div>
     </section>
   )

@@ -80,8 +80,8 @@ export function Nodes({ overview, chosenNode, onChoose }: NodesProps): JSX.Eleme
         </small>
       }
     >
-      <Domains label="Zones" reports={zones} preferred={preferredZone} />
-      <Domains label="Machines" reports={machineRows(machines)} />
+      {domainList('Zones', zones, preferredZone)}
+      {domainList('Machines', machineRows(machines))}
       <Table
         label="Nodes with their state"
         columns={columns}
@@ -111,15 +111,7 @@ function machineRows(machines: Reports): Reports {
   return machines.flatMap(({ name, mayFail }) => (mayFail === false ? { name: `machine ${name}`, mayFail } : []))
 }
 
-function Domains({
-  label,
-  reports,
-  preferred
-}: {
-  label: string
-  reports: Reports
-  preferred?: string | null | undefined
-}): JSX.Element | null {
+function domainList(label: string, reports: Reports, preferred?: string | null): JSX.Element | null {
   return reports.length === 0 ? null : (
     <ul class="cluster-zones" aria-label={label}>
       {reports.map(({ name, mayFail }) => (

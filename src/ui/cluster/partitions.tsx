@@ -1,8 +1,9 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Json, Overview, OverviewPartition } from '../../health/index.ts'
-import { Badge, Button, Card, type Column, Table } from '../parts/index.ts'
+import { Badge, Button, Card, type Column, Table, Select } from '../parts/index.ts'
 import { COLOURED_COUNT_MAX, Ring } from './ring.tsx'
+import type { RingProps } from './ring.tsx'
 
 const ROWS_PER_PAGE = 32
 const LEGEND = [
@@ -25,13 +26,7 @@ const COLUMNS: ReadonlyArray<Column<Json<OverviewPartition>>> = [
 ]
 
 /** Shows the partitions as a ring or as a table. */
-export function Partitions({
-  overview,
-  chosenNode
-}: {
-  readonly overview: Json<Overview>
-  readonly chosenNode: string | undefined
-}): JSX.Element {
+export function Partitions({ overview, chosenNode }: RingProps): JSX.Element {
   const [isTable, setIsTable] = useState(false)
   return (
     <Card
@@ -78,17 +73,12 @@ function PartitionTable({ partitions }: { readonly partitions: Json<Overview>['p
   return (
     <>
       {pageCount > 1 && (
-        <select
+        <Select
           aria-label="Partitions to show"
+          options={Array.from({ length: pageCount }, (_, each) => [each, `Partitions ${rangeOf(each)}`] as const)}
           value={page}
-          onChange={(event) => {
-            setWanted(Number(event.currentTarget.value))
-          }}
-        >
-          {Array.from({ length: pageCount }, (_, each) => (
-            <option value={each}>Partitions {rangeOf(each)}</option>
-          ))}
-        </select>
+          onChange={(chosen) => setWanted(Number(chosen))}
+        />
       )}
       <Table
         label="Partitions with their replicas"

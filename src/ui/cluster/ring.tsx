@@ -49,7 +49,7 @@ const KEY_STEPS: Readonly<Record<string, number>> = {
   End: Infinity
 }
 
-interface RingProps {
+export interface RingProps {
   readonly overview: Json<Overview>
   /** The node whose replicas stand out. */
   readonly chosenNode: string | undefined
@@ -115,13 +115,13 @@ export function Ring({ overview, chosenNode }: RingProps): JSX.Element {
         </pattern>
         {bands}
         {partitions.length <= NUMBERED_COUNT_MAX &&
-          partitions.map((partition) => <Labels key={partition.id} partition={partition} isNamed={isNamed} />)}
+          partitions.map((partition) => <Labels key={partition.id} {...partition} isNamed={isNamed} />)}
         {chosen !== undefined && (
           <path class="chosen" d={sector(chosen.buckets, { inner: CENTRE_RADIUS, outer: MASTER_BAND.outer + 1 })} />
         )}
       </svg>
       <Marks />
-      <Centre partitions={partitions} chosen={chosen} soleMaster={soleMaster} />
+      <div class="cluster-centre">{chosen === undefined ? summarize(partitions, soleMaster) : describe(chosen)}</div>
     </div>
   )
 }
@@ -184,13 +184,7 @@ function renderBands({ partitions, members }: Json<Overview>, chosenNode: string
   )
 }
 
-function Labels({
-  partition: { partition, buckets, master },
-  isNamed
-}: {
-  readonly partition: Partition
-  readonly isNamed: boolean
-}): JSX.Element {
+function Labels({ partition, buckets, master, isNamed }: Partition & { readonly isNamed: boolean }): JSX.Element {
   const angle = middleOf(buckets)
   const radius = (MASTER_BAND.inner + MASTER_BAND.outer) / 2
   const letterCountMax = Math.floor(
@@ -199,12 +193,8 @@ function Labels({
   const degrees = (angle * 180) / Math.PI + (Math.cos(angle) < 0 ? 180 : 0) // never upside down
   // The label of the partition's master. A long name is truncated at its start, because node names tend to differ at
   // the end.
-  const name =
-    master === null
-      ? 'no master'
-      : master.length > letterCountMax
-        ? `…${master.slice(master.length + 1 - letterCountMax)}`
-        : master
+  const isLong = master !== null && master.length > letterCountMax
+  const name = isLong ? `…${master.slice(master.length + 1 - letterCountMax)}` : (master ?? 'no master')
   return (
     <>
       <text class="position" transform={`translate(${pointAt(NUMBER_RADIUS, angle)})`}>
@@ -250,33 +240,17 @@ function linesOf({ partition, master, slaves, arriving, term }: Partition): stri
   ]
 }
 
-function Centre({
-  partitions,
-  chosen,
-  soleMaster
-}: {
-  readonly partitions: readonly Partition[]
-  readonly chosen: Partition | undefined
-  readonly soleMaster: string | undefined
-}): JSX.Element {
-  if (chosen !== undefined) {
-    const [title, ...lines] = linesOf(chosen)
-    return (
-      <div class="cluster-centre">
-        <strong>{title}</strong>
-        {lines.map((line) => (
-          <small>{line}</small>
-        ))}
-      </div>
-    )
-  }
+const describe = (partition: Partition): JSX.Element[] =>
+  linesOf(partition).map((line, at) => (at === 0 ? <strong>{line}</strong> : <small>{line}</small>))
+
+function summarize(partitions: readonly Partition[], soleMaster: string | undefined): JSX.Element {
   const masterless = partitions.filter(({ master }) => master === null).length
   return (
-    <div class="cluster-centre">
+    <>
       <span class="count">{formatCount(partitions.length)}</span>
       <span class="muted">{partitions.length === 1 ? 'partition' : 'partitions'}</span>
       {soleMaster !== undefined && <small>master {soleMaster}</small>}
       {masterless > 0 && <span class="badge critical">{formatCount(masterless)} without a master</span>}
-    </div>
+    </>
   )
 }

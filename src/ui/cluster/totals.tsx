@@ -4,7 +4,7 @@ import type { SurveyedMember } from '../../ports/index.ts'
 import { useJson } from '../api/index.ts'
 import { type DatabaseSize, usePermissions } from '../keys/databases.tsx'
 import { readsAll } from '../keys/permissions.ts'
-import { formatBytes, formatCount, pluralize } from '../parts/index.ts'
+import { formatBytes, formatCount, pluralize, Figures } from '../parts/index.ts'
 
 /** Each poll queries every partition or member, so the interval is long. */
 const POLL_MS = 5000
@@ -43,18 +43,5 @@ export function Totals({ overview }: { readonly overview: Json<Overview> }): JSX
       remark: `of ${formatCount(overview.members.length)}`
     }
   ]
-  return (
-    <section aria-label="Totals">
-      <dl class="activity-figures">
-        {figures.map(({ title, value = '–', remark }) => (
-          <div class="card">
-            <dt>{title}</dt>
-            <dd>
-              <span class="value">{value}</span> <small class="muted">{remark}</small>
-            </dd>
-          </div>
-        ))}
-      </dl>
-    </section>
-  )
+  return <Figures label="Totals" figures={figures} />
 }

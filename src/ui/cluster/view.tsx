@@ -1,9 +1,9 @@
-import type { ComponentChildren, JSX } from 'preact'
+import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Traffic } from '../activity/traffic.tsx'
 import { useActivity } from '../activity/use-activity.ts'
 import { live, useStore } from '../api/index.ts'
-import { useKeptFocus } from '../parts/index.ts'
+import { Cards } from '../parts/index.ts'
 import { isInProgress } from './changes.ts'
 import { byName, colourOf } from './colours.ts'
 import { Nodes } from './nodes.tsx'
@@ -48,19 +48,7 @@ export function ClusterView(): JSX.Element | null {
   )
 }
 
-/**
- * A container for the view's cards. If the focused element disappears, such as the scaling plan's card or its button,
- * the keyboard focus stays within the container.
- */
-function Cards({ children }: { readonly children: ComponentChildren }): JSX.Element {
-  return (
-    <div ref={useKeptFocus()} class="stack">
-      {children}
-    </div>
-  )
-}
-
 /** Shows the request rates. It is a separate component, so that new rates do not re-render the whole view. */
 function CurrentTraffic(): JSX.Element {
-  return <Traffic activity={useActivity()} />
+  return <Traffic {...useActivity()} />
 }

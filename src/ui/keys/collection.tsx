@@ -1,7 +1,16 @@
 import type { JSX } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { type ApiError, asApiError } from '../api/index.ts'
-import { Button, type Column, Dialog, ErrorNotice, formatIfTimestamp, PageButtons, Table } from '../parts/index.ts'
+import {
+  Button,
+  type Column,
+  ErrorNotice,
+  formatIfTimestamp,
+  PageButtons,
+  Table,
+  Select,
+  Dialog
+} from '../parts/index.ts'
 import { type Bytes, keyText, NO_BYTES, parseKey, slice } from './bytes.ts'
 import type { Element, Elements, Kind, Reply } from './collections.ts'
 import { ConsumerGroups } from './consumer-groups.tsx'
@@ -111,7 +120,7 @@ export function CollectionView(props: Props): JSX.Element | null {
     }
   ]
   const buttons = (element: Element): JSX.Element => (
-    <div class="keys-element-actions">
+    <div class="nowrap">
       {kind.change !== undefined && (
         <Button kind="quiet" onClick={() => onBegin('element', element)}>
           Edit
@@ -135,15 +144,12 @@ export function CollectionView(props: Props): JSX.Element | null {
             }
           />
           {kind.orders !== undefined && wanted.found === undefined && (
-            <select
+            <Select
               aria-label="Element order"
+              options={[...kind.orders.entries()]}
               value={Number(wanted.isReversed)}
-              onChange={(event) => setWanted(firstPage(event.currentTarget.value === '1'))}
-            >
-              {kind.orders.map((order, at) => (
-                <option value={at}>{order}</option>
-              ))}
-            </select>
+              onChange={(order) => setWanted(firstPage(order === '1'))}
+            />
           )}
         </div>
         {mayWrite && (
@@ -204,7 +210,7 @@ export function Cell({
       {date !== undefined && (
         <>
           {' '}
-          <small class="muted keys-date">{date}</small>
+          <small class="muted nowrap">{date}</small>
         </>
       )}
       {text.length > CELL_MAX.characters && (

@@ -77,7 +77,7 @@ export function ConsumerGroups(props: Props): JSX.Element {
   const { data: [groups = []] = [], error } = useRows(props.database, [['XINFO', 'GROUPS', props.name]])
   const [opened, setOpened] = useState<Bytes>()
   const button = (row: Row): JSX.Element => (
-    <div class="keys-element-actions">
+    <div class="nowrap">
       <Button kind="quiet" onClick={() => setOpened(row[1] as Bytes)}>
         Details
       </Button>

@@ -1,7 +1,7 @@
 /** A search for keys by pattern and type. The node filters, so only the matches reach the browser. */
 import { ObservableValue } from '../api/observable-value.ts'
 import type { Bytes } from './bytes.ts'
-import { type ListedKey, PAGE_ENTRY_COUNT, type Row, rowId } from './key-tree.ts'
+import { type ListedKey, PAGE_ENTRY_COUNT, type Row, placeIn } from './key-tree.ts'
 
 export interface KeyFilter {
   readonly prefix: Bytes
@@ -113,20 +113,15 @@ export class KeySearch {
   }
 
   #publish(): void {
-    const folder = this.#filter.prefix
-    const place = (kind: Row['kind'], key = folder): Pick<Row, 'id' | 'depth' | 'folder'> => ({
-      id: rowId(kind, key),
-      depth: 0,
-      folder
-    })
-    const rows: Row[] = this.#first > 0 ? [{ kind: 'previous', ...place('previous') }] : []
+    const place = placeIn(this.#filter.prefix, 0)
+    const rows: Row[] = this.#first > 0 ? [place('previous')] : []
     for (const listed of this.#found.slice(this.#first, this.#first + PAGE_ENTRY_COUNT)) {
       const entry = { ...listed, isFolder: false }
-      rows.push({ kind: 'key', ...place('key', entry.key), entry, name: entry.key, isOpen: false })
+      rows.push({ ...place('key', entry.key), entry, name: entry.key, isOpen: false })
     }
-    if (this.#error !== undefined) rows.push({ kind: 'failed', ...place('failed'), error: this.#error })
-    else if (this.#hasNextPage) rows.push({ kind: 'next', ...place('next') })
-    else if (this.#running !== undefined) rows.push({ kind: 'loading', ...place('loading') })
+    if (this.#error !== undefined) rows.push({ ...place('failed'), error: this.#error })
+    else if (this.#hasNextPage) rows.push(place('next'))
+    else if (this.#running !== undefined) rows.push(place('loading'))
     this.rows.set(rows)
   }
 }

@@ -1,6 +1,7 @@
 /** The keys of one database as a tree of folders, of which only the open ones are read, and of each only one page. */
 import { type Bytes, KEY_BYTES_MAX, afterPrefix, slice } from './bytes.ts'
 import { coalesce } from './tasks.ts'
+import { ObservableValue } from '../api/observable-value.ts'
 
 export interface ListedKey {
   readonly key: Bytes
@@ -135,10 +136,18 @@ class Folder {
   }
 }
 
+export interface TreeOptions {
+  readonly prefix: Bytes
+  /** Each of these characters ends a folder's name. */
+  readonly separators: string
+  readonly isReversed: boolean
+}
+
 export class KeyTree {
+  /** Set whenever a scan or the user has changed the rows. After `apply`, the caller decides when to `publish`. */
+  readonly rows = new ObservableValue<readonly Row[]>([])
   readonly #scan: Scan
   readonly #separators: string
-  readonly #onChange: () => void
   readonly #root: Folder
   /** The open folders by prefix, the oldest first. The root is not among them. */
   readonly #open = new Map<Bytes, Folder>()
@@ -154,31 +163,15 @@ export class KeyTree {
   readonly #possiblyEmpty = new Map<Bytes, Folder>()
   #isStopped = false
 
-  /**
-   * @param separators each of these characters ends a folder's name
-   * @param onChange is called when a scan or the user has changed the rows
-   */
-  constructor({
-    scan,
-    prefix,
-    separators,
-    isReversed,
-    onChange
-  }: {
-    scan: Scan
-    prefix: Bytes
-    separators: string
-    isReversed: boolean
-    onChange: () => void
-  }) {
+  constructor(scan: Scan, { prefix, separators, isReversed }: TreeOptions) {
     this.#scan = scan
     this.#separators = separators
-    this.#onChange = onChange
     this.#root = new Folder(prefix, isReversed)
+    this.publish()
   }
 
-  rows(): Row[] {
-    return this.#rowsOf(this.#root, 0)
+  publish(): void {
+    this.rows.set(this.#rowsOf(this.#root, 0))
   }
 
   /** Reloads all open folders. If loading a folder fails, the error is shown as a row of the tree. */
@@ -211,14 +204,14 @@ export class KeyTree {
     if (this.#open.size >= OPEN_FOLDER_COUNT_MAX && oldest !== undefined) this.close(oldest)
     const folder = new Folder(prefix, this.#root.isReversed)
     this.#open.set(prefix, folder)
-    this.#onChange()
+    this.publish()
     await this.#read(folder)
   }
 
   /** Closes the folder and those in it. */
   close(prefix: Bytes): void {
     this.#closeWhere((other) => other.startsWith(prefix))
-    this.#onChange()
+    this.publish()
   }
 
   /** Shows another page of an open folder, or reads the same one again. */
@@ -229,7 +222,7 @@ export class KeyTree {
     if (to === 'previous' && folder.starts.length > 1) folder.starts.pop()
     this.#closeWhere((other) => other !== prefix && other.startsWith(prefix))
     Object.assign(folder, { entries: [], next: folder.start, isLoading: true, error: undefined })
-    this.#onChange()
+    this.publish()
     await this.#read(folder)
   }
 
@@ -313,7 +306,7 @@ export class KeyTree {
     }
     if (signal.aborted) return
     folder.isLoading = false
-    this.#onChange()
+    this.publish()
   }
 
   async #scanAndUse(
@@ -333,7 +326,7 @@ export class KeyTree {
       (prefix) =>
         ![this.#root, ...this.#open.values()].some((folder) => folder.prefix !== prefix && folder.lists(prefix))
     )
-    this.#onChange()
+    this.publish()
   }
 
   /**
@@ -371,28 +364,29 @@ export class KeyTree {
   }
 
   #rowsOf(folder: Folder, depth: number): Row[] {
-    const place = (kind: Row['kind'], key = folder.prefix): Pick<Row, 'id' | 'depth' | 'folder'> => ({
-      id: rowId(kind, key),
-      depth,
-      folder: folder.prefix
-    })
-    const rows: Row[] = folder.starts.length > 1 ? [{ kind: 'previous', ...place('previous') }] : []
+    const place = placeIn(folder.prefix, depth)
+    const rows: Row[] = folder.starts.length > 1 ? [place('previous')] : []
     for (const entry of folder.entries) {
       const kind = entry.isFolder ? 'folder' : 'key'
       const inner = entry.isFolder ? this.#open.get(entry.key) : undefined
       const name = depth === 0 || entry.key === folder.prefix ? entry.key : slice(entry.key, folder.prefix.length)
-      rows.push({ kind, ...place(kind, entry.key), entry, name, isOpen: inner !== undefined })
+      rows.push({ ...place(kind, entry.key), entry, name, isOpen: inner !== undefined })
       if (inner !== undefined) rows.push(...this.#rowsOf(inner, depth + 1))
     }
-    if (folder.error !== undefined) rows.push({ kind: 'failed', ...place('failed'), error: folder.error })
-    else if (folder.isLoading) rows.push({ kind: 'loading', ...place('loading') })
-    else if (folder.next !== undefined) rows.push({ kind: 'next', ...place('next') })
+    if (folder.error !== undefined) rows.push({ ...place('failed'), error: folder.error })
+    else if (folder.isLoading) rows.push(place('loading'))
+    else if (folder.next !== undefined) rows.push(place('next'))
     return rows
   }
 }
 
 /** The id of a tree row. @param key the key of the row's entry, or its folder's prefix if it has no entry */
 export const rowId = (kind: Row['kind'], key: Bytes): string => `${kind} ${key}`
+
+/** Returns a function that makes the fields which all rows of a folder have. */
+export const placeIn =
+  (folder: Bytes, depth: number) =>
+  <Kind extends Row['kind']>(kind: Kind, key = folder) => ({ kind, id: rowId(kind, key), depth, folder })
 
 /** The first possible key after this one. */
 const after = (key: Bytes): Bytes | undefined => (key.length < KEY_BYTES_MAX ? (`${key}\0` as Bytes) : afterPrefix(key))

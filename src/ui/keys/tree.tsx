@@ -4,13 +4,10 @@ import { asApiError, useStore } from '../api/index.ts'
 import { ErrorNotice } from '../parts/index.ts'
 import { type Bytes, keyText } from './bytes.ts'
 import { type KeyTree, PAGE_ENTRY_COUNT, type Row, rowId } from './key-tree.ts'
-import type { Listing } from './use-keys.ts'
 
 interface TreeProps {
   /** The matches of a search have no folders to open or close. */
-  readonly listing: Pick<Listing, 'rows'> & {
-    readonly tree: Pick<KeyTree, 'turn'> & Partial<Pick<KeyTree, 'open' | 'close'>>
-  }
+  readonly tree: Pick<KeyTree, 'rows' | 'turn'> & Partial<Pick<KeyTree, 'open' | 'close'>>
   readonly openKey: Bytes | undefined
   readonly empty: string
   readonly treeRef: Ref<HTMLUListElement>
@@ -30,23 +27,23 @@ const LABELS = {
   loading: 'Reading…',
   failed: 'Not read. Try again'
 }
-const PAGE_UP_ROW_COUNT = 10
+/** By how many rows each key moves. */
+const KEY_STEPS: Readonly<Record<string, number>> = {
+  ArrowDown: 1,
+  ArrowUp: -1,
+  PageDown: 10,
+  PageUp: -10,
+  Home: -Infinity,
+  End: Infinity
+}
 
 /**
  * The key tree, following the "tree view" pattern of the ARIA Authoring Practices. The focus stays on the tree, and
  * `aria-activedescendant` names the current row. Rows do not get the focus, because a row can be deleted at any time,
  * and the focus would be lost with it.
  */
-export function Tree({
-  listing: { tree, rows: store },
-  openKey,
-  empty,
-  treeRef,
-  linkOf,
-  onOpenKey,
-  onFolder
-}: TreeProps): JSX.Element {
-  const rows = useStore(store)
+export function Tree({ tree, openKey, empty, treeRef, linkOf, onOpenKey, onFolder }: TreeProps): JSX.Element {
+  const rows = useStore(tree.rows)
   const id = useId()
   const [active, setActive] = useState({ id: '', index: 0 })
   const found = rows.findIndex((row) => row.id === active.id)
@@ -83,11 +80,9 @@ export function Tree({
   }
   const onKeyDown = (event: KeyboardEvent): void => {
     const row = rows[index]
-    const wanted =
-      row === undefined || event.ctrlKey || event.metaKey || event.altKey
-        ? undefined
-        : actionForKey(event.key, rows, row)
-    if (row === undefined || wanted === undefined) return
+    if (row === undefined || event.ctrlKey || event.metaKey || event.altKey) return
+    const wanted = actionForKey(event.key, rows, row)
+    if (wanted === undefined) return
     event.preventDefault()
     if (wanted === 'use') use(row, event.key === 'Enter')
     else moveTo(wanted)
@@ -132,36 +127,17 @@ export function Tree({
 function actionForKey(key: string, rows: readonly Row[], row: Row): 'use' | number | undefined {
   const index = rows.indexOf(row)
   const isOpen = row.kind === 'folder' && row.isOpen
-  switch (key) {
-    case 'Enter':
-    case ' ':
-      return 'use'
-    case 'ArrowDown':
-      return index + 1
-    case 'ArrowUp':
-      return index - 1
-    case 'PageDown':
-      return index + PAGE_UP_ROW_COUNT
-    case 'PageUp':
-      return index - PAGE_UP_ROW_COUNT
-    case 'Home':
-      return 0
-    case 'End':
-      return rows.length - 1
-    case 'ArrowRight':
-      return isOpen ? index + 1 : row.kind === 'folder' ? 'use' : index
-    case 'ArrowLeft':
-      return isOpen ? 'use' : row.depth === 0 ? index : rows.findIndex(({ id }) => id === rowId('folder', row.folder))
-    default: {
-      const match =
-        key.length === 1
-          ? [...rows.slice(index + 1), ...rows].find(
-              (other) => 'name' in other && keyText(other.name).toLowerCase().startsWith(key.toLowerCase())
-            )
-          : undefined
-      return match && rows.indexOf(match)
-    }
-  }
+  const step = KEY_STEPS[key]
+  if (step !== undefined) return index + step
+  if (key === 'Enter' || key === ' ') return 'use'
+  if (key === 'ArrowRight') return isOpen ? index + 1 : row.kind === 'folder' ? 'use' : index
+  if (key === 'ArrowLeft')
+    return isOpen ? 'use' : row.depth === 0 ? index : rows.findIndex(({ id }) => id === rowId('folder', row.folder))
+  if (key.length !== 1) return undefined
+  const match = [...rows.slice(index + 1), ...rows].find(
+    (other) => 'name' in other && keyText(other.name).toLowerCase().startsWith(key.toLowerCase())
+  )
+  return match && rows.indexOf(match)
 }
 
 function TreeRow({

@@ -4,10 +4,11 @@ import { sleep } from '../../client/database/time.ts'
 import { type ApiError, ObservableValue, asApiError, useWhileVisible } from '../api/index.ts'
 import type { Bytes } from './bytes.ts'
 import type { DatabaseClient, Stored } from './database-client.ts'
-import { type Change, KeyTree, type Row } from './key-tree.ts'
+import { type Change, KeyTree } from './key-tree.ts'
 import { type Liveness, followChanges } from './live-changes.ts'
 import type { Scope } from './permissions.ts'
 import { coalesce } from './tasks.ts'
+import type { TreeOptions } from './key-tree.ts'
 
 /** The interval in ms at which accumulated changes are rendered. */
 const DRAW_MS = 200
@@ -17,11 +18,6 @@ const EMPTY_FOLDERS_MS = 1000
  * affects only the expiry of a key.
  */
 const REREAD_MS = 10_000
-
-export interface Listing {
-  readonly tree: KeyTree
-  readonly rows: ObservableValue<readonly Row[]>
-}
 
 export interface OpenKey {
   readonly key: Bytes
@@ -37,29 +33,12 @@ export interface OpenKey {
   readonly reread: () => Promise<void>
 }
 
-interface Shown {
+interface Shown extends Omit<TreeOptions, 'prefix'> {
   readonly database: DatabaseClient
   /** The prefix of the keys that the tree lists. Undefined during a search, or if the token may not list them. */
   readonly prefix: Bytes | undefined
-  readonly separators: string
-  readonly isReversed: boolean
   readonly key: Bytes | undefined
   readonly isPaused: boolean
-}
-
-function createListing(database: DatabaseClient, prefix: Bytes, separators: string, isReversed: boolean): Listing {
-  const rows = new ObservableValue<readonly Row[]>([])
-  const tree: KeyTree = new KeyTree({
-    scan: database.scan,
-    prefix,
-    separators,
-    isReversed,
-    onChange: () => {
-      rows.set(tree.rows())
-    }
-  })
-  rows.set(tree.rows())
-  return { tree, rows }
 }
 
 function createOpenKey(database: DatabaseClient, key: Bytes): OpenKey {
@@ -75,33 +54,33 @@ function createOpenKey(database: DatabaseClient, key: Bytes): OpenKey {
 }
 
 export function useKeys({ database, prefix, separators, isReversed, key, isPaused }: Shown): {
-  listing: Listing | undefined
+  tree: KeyTree | undefined
   open: OpenKey | undefined
   liveness: Liveness
   refresh: () => Promise<void>
 } {
-  const listing = useMemo(
-    () => (prefix === undefined ? undefined : createListing(database, prefix, separators, isReversed)),
+  const tree = useMemo(
+    () => (prefix === undefined ? undefined : new KeyTree(database.scan, { prefix, separators, isReversed })),
     [database, prefix, separators, isReversed]
   )
   const open = useMemo(() => (key === undefined ? undefined : createOpenKey(database, key)), [database, key])
   const [liveness, onLiveness] = useState<Liveness>('connecting')
   // A mutable object with the latest state, for the watch's callbacks. They need it because the watch keeps running
   // when the user opens another key.
-  const now = useMemo(() => ({ listing, open, isTreeStale: false, isKeyStale: false }), [])
-  Object.assign(now, { listing, open })
+  const now = useMemo(() => ({ tree, open, isTreeStale: false, isKeyStale: false }), [])
+  Object.assign(now, { tree, open })
   const refresh = async (): Promise<void> => {
-    await Promise.all([now.listing?.tree.refresh(), now.open?.reread()])
+    await Promise.all([now.tree?.refresh(), now.open?.reread()])
   }
   useEffect(() => {
-    void listing?.tree.refresh().then(() => now.open && listing.tree.reveal(now.open.key))
+    void tree?.refresh().then(() => now.open && tree.reveal(now.open.key))
     return () => {
-      listing?.tree.stop()
+      tree?.stop()
     }
-  }, [listing])
+  }, [tree])
   useEffect(() => {
     void open?.reread()
-    if (open !== undefined) void listing?.tree.reveal(open.key)
+    if (open !== undefined) void tree?.reveal(open.key)
   }, [open])
 
   const isKeyApart = key !== undefined && (prefix === undefined || !key.startsWith(prefix))
@@ -113,7 +92,7 @@ export function useKeys({ database, prefix, separators, isReversed, key, isPause
     async (signal) => {
       if (isPaused || scopes.length === 0) return
       const apply = (changes: readonly Change[]): void => {
-        now.listing?.tree.apply(changes)
+        now.tree?.apply(changes)
         now.isTreeStale ||= changes.length > 0
         now.isKeyStale ||= changes.some((change) => change.key === now.open?.key)
       }
@@ -123,15 +102,13 @@ export function useKeys({ database, prefix, separators, isReversed, key, isPause
       const takes = (flag: 'isTreeStale' | 'isKeyStale'): boolean => now[flag] && !(now[flag] = false)
       await Promise.all([
         followChanges(database.watch(scopes), { apply, refresh, onLiveness }, signal),
-        every(DRAW_MS, () => {
-          if (takes('isTreeStale')) now.listing?.rows.set(now.listing.tree.rows())
-        }),
+        every(DRAW_MS, () => (takes('isTreeStale') ? now.tree?.publish() : undefined)),
         every(DRAW_MS, () => (takes('isKeyStale') ? now.open?.reread() : undefined)),
         every(REREAD_MS, () => now.open?.reread()),
-        every(EMPTY_FOLDERS_MS, () => now.listing?.tree.dropEmptyFolders().catch(refresh))
+        every(EMPTY_FOLDERS_MS, () => now.tree?.dropEmptyFolders().catch(refresh))
       ])
     },
     [database, prefix, isKeyApart && key, isPaused]
   )
-  return { listing, open, liveness, refresh }
+  return { tree, open, liveness, refresh }
 }

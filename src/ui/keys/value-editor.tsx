@@ -77,16 +77,12 @@ export function ValueEditor({ content, read: { value, error }, onChange }: Edito
           }}
         />
         <div class="row">
-          {content.format === 'json' && (
-            <Button kind="quiet" isBusy={error !== undefined} onClick={rewrite(indentJson)}>
-              Indent
-            </Button>
-          )}
-          {content.format === 'json' && (
-            <Button kind="quiet" isBusy={error !== undefined} onClick={rewrite(compactJson)}>
-              Compact
-            </Button>
-          )}
+          {content.format === 'json' &&
+            Object.entries({ Indent: indentJson, Compact: compactJson }).map(([label, how]) => (
+              <Button kind="quiet" isBusy={error !== undefined} onClick={rewrite(how)}>
+                {label}
+              </Button>
+            ))}
           <Button
             kind="quiet"
             onClick={() => {

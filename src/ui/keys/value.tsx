@@ -115,16 +115,9 @@ function contentOf(
     if ((length += token.length) > limit) break
   }
   const coloured = tokens.slice(0, COLOURED_TOKEN_COUNT_MAX).map((token, at) => {
-    const kind = token.startsWith('"')
-      ? tokens[at + 1] === ':'
-        ? 'name'
-        : 'string'
-      : /^[\w-]/.test(token)
-        ? 'literal'
-        : undefined
-    return kind === undefined ? (
-      token
-    ) : (
+    if (!/^["\w-]/.test(token)) return token
+    const kind = !token.startsWith('"') ? 'literal' : tokens[at + 1] === ':' ? 'name' : 'string'
+    return (
       <span class={`keys-json-${kind}`} data-date={formatIfTimestamp(token)}>
         {token}
       </span>

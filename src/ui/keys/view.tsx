@@ -1,7 +1,7 @@
-import type { ComponentChildren, JSX, Ref, RefObject } from 'preact'
-import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import type { ComponentProps, JSX, RefObject } from 'preact'
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { type TokenPermissions, hashFor, mayLeave, navigate, useJson, useLocation } from '../api/index.ts'
-import { Badge, Button, Card, Notice, type Tone, pluralize, formatBytes, useKeptFocus } from '../parts/index.ts'
+import { Badge, Button, Card, type Tone, pluralize, formatBytes, Cards, TextNotice } from '../parts/index.ts'
 import { type Bytes, NO_BYTES, keyText } from './bytes.ts'
 import { DatabaseClient } from './database-client.ts'
 import { type DatabaseSize, describeOtherDatabases, useDatabases, withPermissions } from './databases.tsx'
@@ -24,6 +24,8 @@ const LIVENESS: Readonly<Record<Liveness | 'paused', readonly [Tone, string]>> =
 }
 const TOTALS_MS = 5000
 
+type Totals = { readonly keys: number; readonly bytes: number }
+
 export const KeysView = withPermissions(Keys)
 
 function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.Element {
@@ -45,25 +47,14 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
     prefix: !isSearch && may('read', 'prefix')(prefix) ? prefix : undefined,
     key: key !== undefined && may('read', 'key')(key) ? key : undefined
   }
-  const {
-    listing,
-    open,
-    liveness,
-    refresh: reread
-  } = useKeys({ database, separators, isReversed, isPaused, ...readable })
-  const shown = search === undefined ? listing : { tree: search, rows: search.rows }
+  const { tree, open, liveness, refresh: reread } = useKeys({ database, separators, isReversed, isPaused, ...readable })
+  const shown = search ?? tree
+  const [tone, livenessText] = LIVENESS[isPaused ? 'paused' : liveness]
   const { databases, reload: reloadDatabases } = useDatabases(isPaused)
   const mayCount = may('read', 'prefix')(NO_BYTES)
-  const {
-    data: totals,
-    error: countError,
-    reload: recount
-  } = useJson<{ keys: number; bytes: number }>(
-    mayCount ? `/v1/databases/${db}` : undefined,
-    isPaused ? Infinity : TOTALS_MS
-  )
+  const totals = useJson<Totals>(mayCount ? `/v1/databases/${db}` : undefined, isPaused ? Infinity : TOTALS_MS)
   const refresh = (): Promise<void> => {
-    recount()
+    totals.reload()
     reloadDatabases()
     return reread()
   }
@@ -95,7 +86,7 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
     focus('heading')
     show({ key })
     restartSearch()
-    void refresh().then(() => listing?.tree.reveal(key))
+    void refresh().then(() => tree?.reveal(key))
   }
   const openKey = (key: Bytes, movesFocus: boolean): void => {
     if (movesFocus) focus('heading')
@@ -103,40 +94,38 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
   }
   const hasPanel = doing === 'new' || key !== undefined
   return (
-    <div ref={useKeptFocus()} class={`keys-view ${hasPanel ? 'keys-with-panel' : ''}`}>
+    <Cards class={`keys-view ${hasPanel ? 'keys-with-panel' : ''}`}>
       <Finder place={place} permissions={permissions} databases={databases} go={go} />
       <Card
         title={`Database ${db}`}
         class="keys-list"
         actions={
-          (listing !== undefined || isPaused) && (
-            <LiveSwitch
-              state={isPaused ? 'paused' : liveness}
-              onSwitch={() => {
-                setPaused(!isPaused)
-              }}
-            />
+          (tree !== undefined || isPaused) && (
+            <>
+              <Badge tone={tone}>{livenessText}</Badge>
+              <Button kind="quiet" onClick={() => setPaused(!isPaused)}>
+                {isPaused ? 'Resume' : 'Pause'}
+              </Button>
+            </>
           )
         }
       >
         {mayCount && (
           <small class="muted keys-totals">
-            {countError !== undefined
+            {totals.error !== undefined
               ? 'The number of keys is not known.'
-              : totals && `${pluralize(totals.keys, 'key')}, ${formatBytes(totals.bytes)}`}
+              : totals.data && `${pluralize(totals.data.keys, 'key')}, ${formatBytes(totals.data.bytes)}`}
           </small>
         )}
         {search && <SearchProgress search={search} onRestart={restartSearch} />}
         {shown === undefined ? (
-          <Notice>
-            <p>
-              Your token may not list {prefix === '' ? 'all keys' : 'the keys with this prefix'} in database {db}.
-            </p>
-          </Notice>
+          <TextNotice>
+            Your token may not list {prefix === '' ? 'all keys' : 'the keys with this prefix'} in database {db}.
+          </TextNotice>
         ) : (
           <Tree
             key={`${db} ${prefix} ${pattern} ${type} ${isReversed}`}
-            listing={shown}
+            tree={shown}
             openKey={key}
             treeRef={treeRef}
             empty={explainEmpty(place, databases)}
@@ -189,9 +178,7 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
             onCancel={close}
           />
         ) : open === undefined ? (
-          <Notice>
-            <p>Your token may not read this key.</p>
-          </Notice>
+          <TextNotice>Your token may not read this key.</TextNotice>
         ) : (
           <OpenKeyView
             key={`${db} ${key}`}
@@ -222,7 +209,7 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
           }}
         />
       )}
-    </div>
+    </Cards>
   )
 }
 
@@ -261,19 +248,8 @@ function useFocus(
   return { treeRef, headingRef, focus: setWanted }
 }
 
-function Panel({
-  title,
-  headingRef,
-  onClose,
-  children
-}: {
-  title: ComponentChildren
-  headingRef: Ref<HTMLHeadingElement>
-  onClose: () => void
-  children: ComponentChildren
-}): JSX.Element {
-  const id = useId()
-  if (title === undefined)
+function Panel({ onClose, ...card }: ComponentProps<typeof Card> & { readonly onClose: () => void }): JSX.Element {
+  if (card.title === undefined)
     return (
       <div class="card keys-panel keys-no-key">
         <p class="empty">Choose a key to read its value.</p>
@@ -282,35 +258,10 @@ function Panel({
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.key === 'Escape' && (event.target as Element).closest('dialog') === null) onClose()
   }
-  return (
-    <section class="card keys-panel" aria-labelledby={id} onKeyDown={onKeyDown}>
-      <div class="card-head">
-        <h2 id={id} ref={headingRef} tabIndex={-1}>
-          {title}
-        </h2>
-        <Button kind="quiet" onClick={onClose}>
-          Close
-        </Button>
-      </div>
-      {children}
-    </section>
+  const close = (
+    <Button kind="quiet" onClick={onClose}>
+      Close
+    </Button>
   )
-}
-
-function LiveSwitch({
-  state,
-  onSwitch
-}: {
-  readonly state: keyof typeof LIVENESS
-  readonly onSwitch: () => void
-}): JSX.Element {
-  const [tone, text] = LIVENESS[state]
-  return (
-    <>
-      <Badge tone={tone}>{text}</Badge>
-      <Button kind="quiet" onClick={onSwitch}>
-        {state === 'paused' ? 'Resume' : 'Pause'}
-      </Button>
-    </>
-  )
+  return <Card {...card} class="keys-panel" actions={close} onKeyDown={onKeyDown} />
 }

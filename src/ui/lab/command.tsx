@@ -4,7 +4,7 @@ import type { JSX } from 'preact'
 export function Command({ text }: { readonly text: string }): JSX.Element {
   return (
     <code class="lab-command">
-      {text.split(' ').flatMap((word, index) => [index === 0 ? '' : ' ', <span>{word}</span>])}
+      {text.split(' ').flatMap((word, index) => [index === 0 ? '' : ' ', <span class="nowrap">{word}</span>])}
     </code>
   )
 }

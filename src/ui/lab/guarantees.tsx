@@ -65,16 +65,12 @@ export function Guarantees({ report: { check }, isAway, send }: LabProps): JSX.E
       <dl class="lab-counts">
         {OUTCOMES.map(([field, title]) => (
           <div>
-            <dt class="muted">{title}</dt>
+            <dt>{title}</dt>
             <dd data-count={field}>{check === null ? '–' : formatCount(check[field])}</dd>
           </div>
         ))}
       </dl>
-      <ul class="lab-promises">
-        {GUARANTEES.map((row) => (
-          <GuaranteeItem row={row} check={check} />
-        ))}
-      </ul>
+      <ul class="lab-promises">{GUARANTEES.map((row) => renderGuarantee(row, check))}</ul>
       {check !== null && check.examples.length > 0 && (
         <Notice tone="critical">
           <div>
@@ -102,13 +98,8 @@ export function Guarantees({ report: { check }, isAway, send }: LabProps): JSX.E
 }
 
 /** Shows one guarantee. It holds only once it was tested, and is undecided if writes could not be read back. */
-function GuaranteeItem({
-  row: { kind, title, evidence, what, writes },
-  check
-}: {
-  readonly row: GuaranteeRow
-  readonly check: CheckReport | null
-}): JSX.Element {
+function renderGuarantee(row: GuaranteeRow, check: CheckReport | null): JSX.Element {
+  const { kind, title, evidence, what, writes } = row
   const [brokenCount, testedCount] = [check?.violations[kind] ?? 0, check?.[evidence] ?? 0]
   const isUndecided = writes !== undefined && check !== null && check.unverified > 0 && check[writes] > testedCount
   const tone = brokenCount > 0 ? 'critical' : isUndecided ? 'warning' : testedCount > 0 ? 'ok' : 'info'

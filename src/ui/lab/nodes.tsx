@@ -3,12 +3,12 @@ import { useState } from 'preact/hooks'
 import type { FaultKind, LabReport } from '../../ports/index.ts'
 import { type ApiError, live, useStore } from '../api/index.ts'
 import { colourOf } from '../cluster/colours.ts'
-import { Badge, Button, Card, pluralize, ErrorNotice } from '../parts/index.ts'
+import { Badge, Button, Card, pluralize, ErrorNotice, Select } from '../parts/index.ts'
 import type { LabProps } from './use-lab.ts'
 import { FAULTS, STATES } from './words.ts'
 
 const KINDS = Object.keys(FAULTS) as FaultKind[]
-const SECONDS = [3, 10, 30]
+const DURATIONS = [['', 'until repaired'] as const, ...[3, 10, 30].map((each) => [each, `${each} seconds`] as const)]
 
 export function Nodes({ error, ...props }: LabProps & { readonly error: ApiError | undefined }): JSX.Element {
   const { report, isAway, send } = props
@@ -18,18 +18,12 @@ export function Nodes({ error, ...props }: LabProps & { readonly error: ApiError
     <>
       <label class="row muted">
         A fault lasts
-        <select
+        <Select
           class="lab-duration"
+          options={DURATIONS}
           value={seconds ?? ''}
-          onChange={({ currentTarget: { value } }) => {
-            setSeconds(value === '' ? undefined : Number(value))
-          }}
-        >
-          <option value="">until repaired</option>
-          {SECONDS.map((each) => (
-            <option value={each}>{each} seconds</option>
-          ))}
-        </select>
+          onChange={(value) => setSeconds(Number(value) || undefined)}
+        />
       </label>
       <Button
         isBusy={isAway || faults.every(({ endedAtMs }) => endedAtMs !== null)}

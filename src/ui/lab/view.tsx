@@ -1,11 +1,10 @@
 import type { JSX } from 'preact'
 import type { LabReport } from '../../ports/index.ts'
 import { live, useStore } from '../api/index.ts'
-import { isSigningIn } from '../api/session.ts'
 import { byName, colourOf } from '../cluster/colours.ts'
 import { Ring } from '../cluster/ring.tsx'
 import { HealthSummary } from '../cluster/health-summary.tsx'
-import { Button, Card, ErrorNotice } from '../parts/index.ts'
+import { Card, ErrorNotice, SwitchTokenButton } from '../parts/index.ts'
 import { Command } from './command.tsx'
 import { Nodes } from './nodes.tsx'
 import { Guarantees } from './guarantees.tsx'
@@ -78,14 +77,7 @@ function NoLab({ needsAdmin }: { readonly needsAdmin: boolean }): JSX.Element {
       <p>In the fault lab you kill, freeze and isolate nodes, and watch that no write is lost and no read is stale.</p>
       {needsAdmin ? (
         <div class="row">
-          <Button
-            kind="primary"
-            onClick={() => {
-              isSigningIn.set(true)
-            }}
-          >
-            Use another token
-          </Button>
+          <SwitchTokenButton kind="primary" />
         </div>
       ) : (
         <p>

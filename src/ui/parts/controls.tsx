@@ -1,4 +1,4 @@
-import type { ButtonHTMLAttributes, JSX, InputHTMLAttributes, Ref } from 'preact'
+import type { ButtonHTMLAttributes, JSX, InputHTMLAttributes, Ref, SelectHTMLAttributes } from 'preact'
 import { useId } from 'preact/hooks'
 
 interface ButtonProps extends Omit<ButtonHTMLAttributes, 'class'> {
@@ -39,12 +39,9 @@ export function Field({ label, hint, error, children }: FieldProps): JSX.Element
   )
 }
 
-interface ValueFieldProps extends Omit<FieldProps, 'children'> {
+interface TextFieldProps extends Omit<FieldProps, 'children'>, Omit<InputHTMLAttributes, 'label' | 'onChange' | 'ref'> {
   readonly value: string
   readonly onChange: (value: string) => void
-}
-
-interface TextFieldProps extends ValueFieldProps, Omit<InputHTMLAttributes, keyof ValueFieldProps | 'ref'> {
   /** Makes it a text area of this height. */
   readonly rows?: number
   readonly inputRef?: Ref<HTMLInputElement> | undefined
@@ -69,22 +66,28 @@ export function TextField({ label, hint, error, onChange, inputRef, ...rest }: T
   )
 }
 
-/** A field with a choice among `options`, which are pairs of a value and its name. */
-export function SelectField({
-  value,
-  onChange,
-  options,
-  ...field
-}: ValueFieldProps & { readonly options: Iterable<readonly [string, string]> }): JSX.Element {
+interface SelectProps extends Omit<SelectHTMLAttributes, 'onChange' | 'ref'> {
+  /** Pairs of a value and its name. */
+  readonly options: Iterable<readonly [value: string | number, name: string, isDisabled?: boolean]>
+  readonly onChange: (value: string) => void
+}
+
+export function Select({ options, onChange, ...rest }: SelectProps): JSX.Element {
   return (
-    <Field {...field}>
-      {(control) => (
-        <select {...control} value={value} onChange={(event) => onChange(event.currentTarget.value)}>
-          {Array.from(options, ([option, name]) => (
-            <option value={option}>{name}</option>
-          ))}
-        </select>
-      )}
+    <select {...(rest as SelectHTMLAttributes)} onChange={(event) => onChange(event.currentTarget.value)}>
+      {Array.from(options, ([value, name, isDisabled]) => (
+        <option value={value} disabled={isDisabled}>
+          {name}
+        </option>
+      ))}
+    </select>
+  )
+}
+
+export function SelectField({ label, hint, ...select }: SelectProps & Pick<FieldProps, 'label' | 'hint'>): JSX.Element {
+  return (
+    <Field label={label} hint={hint}>
+      {(control) => <Select {...control} {...select} />}
     </Field>
   )
 }

@@ -1,9 +1,12 @@
-import type { ComponentChildren, JSX } from 'preact'
+import type { ComponentChildren, JSX, Ref } from 'preact'
 import { useId } from 'preact/hooks'
-import type { Tone } from './notice.tsx'
+import type { ToneProps } from './notice.tsx'
 
 interface CardProps {
-  readonly title: string
+  readonly title: ComponentChildren
+  /** Set if the heading has to take the focus. */
+  readonly headingRef?: Ref<HTMLHeadingElement>
+  readonly onKeyDown?: (event: KeyboardEvent) => void
   /** The content shown beside the card's title: buttons, or a remark. */
   readonly actions?: ComponentChildren
   readonly class?: string
@@ -11,12 +14,14 @@ interface CardProps {
 }
 
 /** A section of a view, with a heading of level 2. */
-export function Card({ title, actions, class: more = '', children }: CardProps): JSX.Element {
+export function Card({ title, headingRef, onKeyDown, actions, class: more = '', children }: CardProps): JSX.Element {
   const id = useId()
   return (
-    <section class={`card ${more}`} aria-labelledby={id}>
+    <section class={`card ${more}`} aria-labelledby={id} onKeyDown={onKeyDown}>
       <div class="card-head">
-        <h2 id={id}>{title}</h2>
+        <h2 id={id} ref={headingRef ?? null} tabIndex={headingRef ? -1 : undefined}>
+          {title}
+        </h2>
         {actions !== undefined && <div class="row">{actions}</div>}
       </div>
       {children}
@@ -24,13 +29,34 @@ export function Card({ title, actions, class: more = '', children }: CardProps):
   )
 }
 
-export function Badge({
-  tone = 'info',
-  children
-}: {
-  readonly tone?: Tone
-  readonly children: ComponentChildren
-}): JSX.Element {
+interface Figure {
+  readonly title: string
+  /** Undefined if it is not known. */
+  readonly value: string | undefined
+  readonly remark: string | undefined
+  readonly chart?: JSX.Element
+}
+
+/** A row of large numbers. */
+export function Figures({ label, figures }: { label: string; figures: readonly Figure[] }): JSX.Element {
+  return (
+    <section aria-label={label}>
+      <dl class="activity-figures">
+        {figures.map(({ title, value = '–', remark, chart }) => (
+          <div class="card">
+            <dt>{title}</dt>
+            <dd>
+              <span class="value">{value}</span> <small class="muted">{remark}</small>
+              {chart}
+            </dd>
+          </div>
+        ))}
+      </dl>
+    </section>
+  )
+}
+
+export function Badge({ tone = 'info', children }: ToneProps): JSX.Element {
   return <span class={`badge ${tone}`}>{children}</span>
 }
 

@@ -5,14 +5,13 @@ import { Button } from './controls.tsx'
 
 export type Tone = 'info' | 'ok' | 'warning' | 'critical'
 
-/** A box of text. Screen readers read a critical one as it appears. */
-export function Notice({
-  tone = 'info',
-  children
-}: {
+export interface ToneProps {
   readonly tone?: Tone
   readonly children: ComponentChildren
-}): JSX.Element {
+}
+
+/** A box of text. Screen readers read a critical one as it appears. */
+export function Notice({ tone = 'info', children }: ToneProps): JSX.Element {
   return (
     <div class={`notice ${tone}`} role={tone === 'critical' ? 'alert' : undefined}>
       {children}
@@ -20,21 +19,26 @@ export function Notice({
   )
 }
 
+/** A notice of one paragraph. */
+export const TextNotice = ({ tone = 'info', children }: ToneProps): JSX.Element => (
+  <Notice tone={tone}>
+    <p>{children}</p>
+  </Notice>
+)
+
+export const SwitchTokenButton = ({ kind = 'plain' }: { readonly kind?: 'plain' | 'primary' }): JSX.Element => (
+  <Button kind={kind} onClick={() => isSigningIn.set(true)}>
+    Use another token
+  </Button>
+)
+
 /** Shows the node's error message, if any. If the token lacks a permission, it offers to sign in with another. */
 export function ErrorNotice({ error }: { readonly error: ApiError | undefined }): JSX.Element | null {
   if (error === undefined) return null
   return (
     <Notice tone="critical">
       <p class="sentence">{error.message}</p>
-      {error.status === 403 && (
-        <Button
-          onClick={() => {
-            isSigningIn.set(true)
-          }}
-        >
-          Use another token
-        </Button>
-      )}
+      {error.status === 403 && <SwitchTokenButton />}
     </Notice>
   )
 }

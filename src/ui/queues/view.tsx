@@ -21,7 +21,7 @@ import {
   Table,
   TextField,
   useDebouncedInput,
-  useKeptFocus
+  Cards
 } from '../parts/index.ts'
 import { PAGE_QUEUE_COUNT, findQueues, intersectPrefixes } from './discovery.ts'
 import { Jobs, titleOf } from './jobs.tsx'
@@ -57,12 +57,12 @@ function Queues({ permissions }: { readonly permissions: TokenPermissions }): JS
     location.hash = hashWith({ db: String(chosen) })
   }
   return (
-    <div ref={useKeptFocus()} class="stack">
+    <Cards>
       <DatabasePicker db={db} permissions={permissions} databases={databases} onChoose={choose} />
       <TextField label="Prefix of a view" placeholder="tenant:7:" {...prefixInput} />
       <QueueList key={`library ${db} ${prefix}`} {...shared} layout={library} title="Queues" empty={empty} />
       <QueueList key={`bull ${db}`} {...shared} layout={BULLMQ} title="BullMQ queues" />
-    </div>
+    </Cards>
   )
 }
 

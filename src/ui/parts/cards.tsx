@@ -1,16 +1,14 @@
-import type { RefObject } from 'preact'
+import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 
 /**
- * Returns a ref for a container of cards. If the focused element in it is removed, such as the button of a revoked
- * token, the keyboard focus moves to the heading of that element's card. Otherwise the browser would reset the focus to
- * the top of the page.
+ * A container of cards. If the focused element in it is removed, such as the button of a revoked token, the keyboard
+ * focus moves to the heading of that element's card. Otherwise the browser would reset the focus to the top of the page.
  */
-export function useKeptFocus(): RefObject<HTMLDivElement | null> {
+export function Cards(props: { readonly class?: string; readonly children: ComponentChildren }): JSX.Element {
   const ref = useRef<HTMLDivElement>(null)
   useEffect(() => {
-    const view = ref.current
-    if (view === null) return undefined
+    const view = ref.current!
     const cards = (): Element[] => [...view.querySelectorAll('.card')]
     // The element that last had the focus, and the index of its card. The index is stored instead of the card, because
     // a re-render may replace the card.
@@ -30,5 +28,5 @@ export function useKeptFocus(): RefObject<HTMLDivElement | null> {
       observer.disconnect()
     }
   }, [])
-  return ref
+  return <div ref={ref} class="stack" {...props} />
 }
