@@ -7,14 +7,14 @@ import { usePermissions } from '../keys/databases.tsx'
 import { readsAll } from '../keys/permissions.ts'
 import {
   Badge,
-  Button,
   Card,
   pluralize,
   formatCount,
   formatMs,
   ErrorNotice,
   Table,
-  type Column
+  type Column,
+  Toggle
 } from '../parts/index.ts'
 import { Traffic } from './traffic.tsx'
 import { useActivity } from './use-activity.ts'
@@ -33,6 +33,7 @@ export function ActivityView(): JSX.Element {
   const [paused, setPaused] = useState<Report>()
   const [isLong, setIsLong] = useState(false)
   const report = paused ?? (hasContact && activity.error === undefined ? activity.data : undefined)
+  const pause = (isPaused: boolean): void => setPaused(isPaused ? report : undefined)
   return (
     <>
       {hasContact && <ErrorNotice error={activity.error} />}
@@ -40,20 +41,8 @@ export function ActivityView(): JSX.Element {
       {report !== undefined && (
         <>
           <div class="row end">
-            <Button
-              onClick={() => {
-                setIsLong(!isLong)
-              }}
-            >
-              {isLong ? 'Shorter lists' : 'Longer lists'}
-            </Button>
-            <Button
-              onClick={() => {
-                setPaused(paused === undefined ? report : undefined)
-              }}
-            >
-              {paused === undefined ? 'Pause the lists' : 'Resume the lists'}
-            </Button>
+            <Toggle kind="plain" isOn={isLong} labels={['Longer lists', 'Shorter lists']} onChange={setIsLong} />
+            <Toggle kind="plain" isOn={!!paused} labels={['Pause the lists', 'Resume the lists']} onChange={pause} />
           </div>
           <Rankings report={report} rowCount={isLong ? Infinity : SHORT_LIST_COUNT} />
           <ByNode report={report} />

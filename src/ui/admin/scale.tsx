@@ -41,11 +41,11 @@ export function Scale(): JSX.Element {
   useEffect(() => {
     if (isRunning) setWasRunning(true)
   }, [isRunning])
-  if (isRunning) return <RunningPlan plan={plan} />
+  if (isRunning) return <RunningPlan {...plan} />
   return (
     <Card title="Scale">
       {wasRunning && <LastPlan key={overview?.epoch} />}
-      {overview !== undefined && <AutoSetting overview={overview} />}
+      {overview !== undefined && <AutoSetting {...overview} />}
       {overview === undefined ? (
         <p class="empty">Reading…</p>
       ) : (
@@ -74,8 +74,7 @@ function LastPlan(): JSX.Element | null {
 }
 
 /** Says whether the cluster splits by itself, and turns that on or off. Neither changes the present partitions. */
-function AutoSetting({ overview }: { readonly overview: Json<Overview> }): JSX.Element {
-  const { autoPartitions, placementAdvice, partitions } = overview
+function AutoSetting({ autoPartitions, placementAdvice, partitions }: Json<Overview>): JSX.Element {
   const { isBusy, error, run } = useAction()
   const toggle = async (): Promise<void> => {
     const query = { partitions: autoPartitions ? partitions.length : 'auto' }

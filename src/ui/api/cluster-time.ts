@@ -1,5 +1,5 @@
-import { useEffect, useState } from 'preact/hooks'
-import { useWhileVisible } from './hooks.ts'
+import { useState } from 'preact/hooks'
+import { useWhileVisible, repeat, useAbortable } from './hooks.ts'
 import { requestJson } from './requests.ts'
 
 /**
@@ -23,11 +23,6 @@ export function useClusterTime(): number {
     if (status !== undefined) aheadMs = status.time.estimateMs - Date.now()
     tick()
   }, [])
-  useEffect(() => {
-    const timer = setInterval(tick, 1000)
-    return () => {
-      clearInterval(timer)
-    }
-  }, [])
+  useAbortable((signal) => repeat(1000, signal, tick), [])
   return nowMs
 }

@@ -29,6 +29,11 @@ export function useWhileVisible(work: (signal: AbortSignal) => Promise<void>, in
   useAbortable((signal) => isShown && work(signal), [isShown, ...inputs])
 }
 
+/** Runs `work` after each pause of `ms`, until `signal` aborts. */
+export async function repeat(ms: number, signal: AbortSignal, work: () => unknown): Promise<void> {
+  for (await sleep(ms, signal); !signal.aborted; await sleep(ms, signal)) await work()
+}
+
 export interface Loaded<Body> {
   /** The last response. It stays if a later request fails. */
   readonly data: Body | undefined

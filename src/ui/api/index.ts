@@ -1,7 +1,7 @@
 /** The hooks and functions with which the web UI's views call the node's HTTP API. */
 export { useClusterTime } from './cluster-time.ts'
 export { readEvents } from './events.ts'
-export { type Loaded, useAbortable, useAction, useJson, usePolled, useWhileVisible } from './hooks.ts'
+export { type Loaded, repeat, useAbortable, useAction, useJson, usePolled, useWhileVisible } from './hooks.ts'
 export { type Live, live } from './live.ts'
 export { hashFor, navigate, useLocation } from './location.ts'
 export { hasUnsaved, mayLeave, useUnsaved } from './unsaved.ts'

@@ -2,7 +2,7 @@ import type { EventSourceMessage } from 'eventsource-parser'
 import { sleep } from '../../client/database/time.ts'
 import type { Json, Overview } from '../../health/index.ts'
 import { readEvents } from './events.ts'
-import { isVisible, useWhileVisible, useAbortable } from './hooks.ts'
+import { isVisible, useWhileVisible, useAbortable, repeat } from './hooks.ts'
 import { ApiError, asApiError, requestJson, unreachable } from './requests.ts'
 import { ObservableValue, useStore } from './observable-value.ts'
 
@@ -50,7 +50,7 @@ export function useLiveOverview(secret: string | undefined): void {
     [secret]
   )
   const isShown = useStore(isVisible)
-  useAbortable((signal) => !isShown && pollOverview(signal), [isShown, secret])
+  useAbortable((signal) => !isShown && repeat(HIDDEN_POLL_MS, signal, () => pollOverview(signal)), [isShown, secret])
 }
 
 function onFailure(error: ApiError): void {
@@ -58,21 +58,13 @@ function onFailure(error: ApiError): void {
 }
 
 async function pollOverview(signal: AbortSignal): Promise<void> {
-  for (
-    await sleep(HIDDEN_POLL_MS, signal);
-    !signal.aborted && live.value.error?.status !== 401;
-    await sleep(HIDDEN_POLL_MS, signal)
-  ) {
-    try {
-      live.set({
-        overview: await requestJson<Json<Overview>>('/v1/overview', { signal }),
-        error: undefined,
-        isAfterGap: true
-      })
-      heardAtMs = Date.now()
-    } catch (thrown) {
-      if (!signal.aborted) onFailure(asApiError(thrown))
-    }
+  if (live.value.error?.status === 401) return
+  try {
+    const overview = await requestJson<Json<Overview>>('/v1/overview', { signal })
+    live.set({ overview, error: undefined, isAfterGap: true })
+    heardAtMs = Date.now()
+  } catch (thrown) {
+    if (!signal.aborted) onFailure(asApiError(thrown))
   }
 }
 

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Json, Overview, OverviewPartition } from '../../health/index.ts'
-import { Badge, Button, Card, type Column, Table, Select } from '../parts/index.ts'
+import { Badge, Card, type Column, Table, Select, Toggle } from '../parts/index.ts'
 import { COLOURED_COUNT_MAX, Ring } from './ring.tsx'
 import type { RingProps } from './ring.tsx'
 
@@ -31,16 +31,7 @@ export function Partitions({ overview, chosenNode }: RingProps): JSX.Element {
   return (
     <Card
       title="Partitions"
-      actions={
-        <Button
-          kind="quiet"
-          onClick={() => {
-            setIsTable(!isTable)
-          }}
-        >
-          {isTable ? 'Show as ring' : 'Show as table'}
-        </Button>
-      }
+      actions={<Toggle isOn={isTable} labels={['Show as table', 'Show as ring']} onChange={setIsTable} />}
     >
       {isTable ? (
         <PartitionTable partitions={overview.partitions} />

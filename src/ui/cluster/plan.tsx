@@ -15,7 +15,8 @@ import {
   formatDuration,
   Notice,
   ErrorNotice,
-  Table
+  Table,
+  Toggle
 } from '../parts/index.ts'
 
 const POLL_MS = 500
@@ -42,11 +43,7 @@ const COLUMNS: ReadonlyArray<Column<NamedStep>> = [
 ]
 
 /** Shows a scaling plan in progress. Its state comes from the live overview; only its progress is polled. */
-export function RunningPlan({
-  plan: { state, from, to, automatic }
-}: {
-  readonly plan: NonNullable<Json<Overview>['plan']>
-}): JSX.Element {
+export function RunningPlan({ state, from, to, automatic }: NonNullable<Json<Overview>['plan']>): JSX.Element {
   const { data, error } = useJson<Json<PlanReport>>('/v1/cluster/plan', POLL_MS)
   const [isConfirming, setIsConfirming] = useState(false)
   const title =
@@ -135,14 +132,11 @@ function Progress({ plan }: { readonly plan: Json<PlanReport> }): JSX.Element {
       )}
       {next.length > 0 && <Table label="Next steps of the plan" columns={COLUMNS} rows={next} keyOf={({ at }) => at} />}
       {left.length > STEP_COUNT_MAX && (
-        <Button
-          kind="quiet"
-          onClick={() => {
-            setIsExpanded(!isExpanded)
-          }}
-        >
-          {isExpanded ? 'Show only the next steps' : `Show all ${pluralize(left.length, 'remaining step')}`}
-        </Button>
+        <Toggle
+          isOn={isExpanded}
+          labels={[`Show all ${pluralize(left.length, 'remaining step')}`, 'Show only the next steps']}
+          onChange={setIsExpanded}
+        />
       )}
     </>
   )

@@ -34,9 +34,7 @@ export function ClusterView(): JSX.Element | null {
           <div class={hasRing ? 'cluster-columns' : undefined}>
             {hasRing && <Partitions overview={overview} chosenNode={chosenNode} />}
             <Cards>
-              {overview.plan !== null && isInProgress(overview.plan) && !isStale && (
-                <RunningPlan plan={overview.plan} />
-              )}
+              {overview.plan !== null && isInProgress(overview.plan) && !isStale && <RunningPlan {...overview.plan} />}
               <Nodes overview={overview} chosenNode={chosenNode} onChoose={hasRing ? setWantedNode : undefined} />
               <RecentChanges />
             </Cards>

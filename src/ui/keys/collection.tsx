@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { type ApiError, asApiError } from '../api/index.ts'
+import { asApiError, useStore } from '../api/index.ts'
 import {
   Button,
   type Column,
@@ -15,8 +15,9 @@ import { type Bytes, keyText, NO_BYTES, parseKey, slice } from './bytes.ts'
 import type { Element, Elements, Kind, Reply } from './collections.ts'
 import { ConsumerGroups } from './consumer-groups.tsx'
 import type { DatabaseClient, Stored } from './database-client.ts'
-import { coalesce } from './tasks.ts'
 import { ValueView } from './value.tsx'
+import { createReader } from './reader.ts'
+import type { Reader } from './reader.ts'
 
 const PAGE_ELEMENT_COUNT = 50
 /** The most characters, and the most fields of a stream entry, that a table cell shows. */
@@ -82,32 +83,21 @@ async function load({ database, name, kind }: Props, wanted: Wanted): Promise<Lo
  * Loads the wanted elements, and reloads them whenever the key is read again. The previous elements stay visible during
  * a reload and after an error.
  */
-function useElements(props: Props, wanted: Wanted): { loaded?: Loaded; error?: ApiError } {
-  const [state, setState] = useState<{ loaded?: Loaded; error?: ApiError }>({})
+function useElements(props: Props, wanted: Wanted): Reader<Loaded>['state']['value'] {
   const latest = useRef({ props, wanted })
   latest.current = { props, wanted }
-  const reload = useMemo(
-    () =>
-      coalesce(async () => {
-        try {
-          setState({ loaded: await load(latest.current.props, latest.current.wanted) })
-        } catch (thrown) {
-          setState((before) => ({ ...before, error: asApiError(thrown) }))
-        }
-      }),
-    []
-  )
+  const { state, reread } = useMemo(() => createReader(() => load(latest.current.props, latest.current.wanted)), [])
   useEffect(() => {
-    void reload()
+    void reread()
   }, [props.stored, wanted])
-  return state
+  return useStore(state)
 }
 
 /** Shows one page of a collection. Only that page is read, so the collection may have any size. */
 export function CollectionView(props: Props): JSX.Element | null {
   const { database, name, kind, mayWrite, isHidden, actions, onBegin } = props
   const [wanted, setWanted] = useState(firstPage(kind.isReversedByDefault === true))
-  const { loaded, error } = useElements(props, wanted)
+  const { stored: loaded, error } = useElements(props, wanted)
   const [fullValue, setFullValue] = useState<Bytes>()
   if (isHidden) return null
   const [nameTitle, valueTitle] = kind.columns
@@ -171,7 +161,7 @@ export function CollectionView(props: Props): JSX.Element | null {
             keyOf={(element) => loaded.elements.indexOf(element)}
             empty={loaded.wanted.found === undefined ? 'There is nothing here.' : `There is no such ${kind.noun}.`}
           />
-          <Pager loaded={loaded} onTurn={setWanted} />
+          <Pager {...loaded} onTurn={setWanted} />
         </div>
       )}
       {props.stored.type === 'stream' && <ConsumerGroups database={database} name={name} />}
@@ -265,8 +255,7 @@ function Find({ label, found = NO_BYTES, onFind }: FindProps): JSX.Element {
   )
 }
 
-function Pager({ loaded, onTurn }: { readonly loaded: Loaded; readonly onTurn: (to: Wanted) => void }): JSX.Element {
-  const { wanted, elements, count, next } = loaded
+function Pager({ wanted, elements, count, next, onTurn }: Loaded & { onTurn: (to: Wanted) => void }): JSX.Element {
   const { places } = wanted
   return (
     <div class="row keys-between">

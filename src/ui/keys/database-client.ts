@@ -112,13 +112,9 @@ export class DatabaseClient {
    * a 404 as an error.
    */
   async read(key: Bytes): Promise<Stored | undefined> {
-    const {
-      results: [result]
-    } = await requestJson<{ results: [Result] }>('/v1/batch', {
-      method: 'POST',
-      isRead: true,
-      json: { db: this.number, operations: [{ op: 'get', ...named(key) }] }
-    })
+    const json = { db: this.number, operations: [{ op: 'get', ...named(key) }] }
+    const [result] = (await requestJson<{ results: [Result] }>('/v1/batch', { method: 'POST', isRead: true, json }))
+      .results
     if ('missing' in result) return undefined
     const { value = '', encoding, type, revision, expiresAt } = result
     return { value: fromJson(value, encoding), type, revision, expiresAt }

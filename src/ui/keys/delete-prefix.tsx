@@ -26,12 +26,8 @@ export function DeletePrefix({ database, prefix: proposed, mayWrite, onChanged, 
   const [counting, setCounting] = useState<{ prefix: Bytes; count?: number; isComplete?: boolean; error?: ApiError }>()
   const { isBusy, error, run } = useAction()
   const prefix = parseKey(text)
-  const reason =
-    prefix.length > KEY_BYTES_MAX
-      ? `No key has more than ${KEY_BYTES_MAX} bytes.`
-      : prefix === '' || mayWrite(prefix)
-        ? undefined
-        : 'Your token may not write all keys with this prefix.'
+  const denial = prefix === '' || mayWrite(prefix) ? undefined : 'Your token may not write all keys with this prefix.'
+  const reason = prefix.length > KEY_BYTES_MAX ? `No key has more than ${KEY_BYTES_MAX} bytes.` : denial
   const countKeys = async (signal: AbortSignal): Promise<void> => {
     setCounting(undefined)
     await sleep(TYPING_MS, signal)

@@ -65,7 +65,7 @@ export function OpenKeyView({ database, open, mayWrite, refresh, onDeleted, onEd
   return (
     <>
       <ErrorNotice error={error} />
-      {stored !== undefined && <Facts stored={stored} mayWrite={mayWrite} onExpired={open.reread} />}
+      {stored !== undefined && <Facts stored={stored} open={open} mayWrite={mayWrite} />}
       {stored?.type !== undefined ? (
         <CollectionView
           key={stored.type}
@@ -94,15 +94,8 @@ export function OpenKeyView({ database, open, mayWrite, refresh, onDeleted, onEd
   )
 }
 
-function Facts({
-  stored: { value, type, revision, expiresAt },
-  mayWrite,
-  onExpired
-}: {
-  stored: Stored
-  mayWrite: boolean
-  onExpired: () => Promise<void>
-}): JSX.Element {
+function Facts({ stored, open, mayWrite }: Pick<Props, 'open' | 'mayWrite'> & { stored: Stored }): JSX.Element {
+  const { value, type, revision, expiresAt } = stored
   const fact = (title: string, content: ComponentChildren): JSX.Element => (
     <div>
       <dt>{title}</dt>
@@ -113,7 +106,7 @@ function Facts({
     <dl class="keys-facts">
       {type === undefined ? fact('Size', formatBytes(value.length)) : fact('Type', KINDS[type].title)}
       {fact('Revision', revision)}
-      {fact('Expires', expiresAt === undefined ? 'never' : <Countdown atMs={expiresAt} onEnd={onExpired} />)}
+      {fact('Expires', expiresAt === undefined ? 'never' : <Countdown atMs={expiresAt} onEnd={open.reread} />)}
       {!mayWrite && fact('Your token', <Badge>may only read</Badge>)}
     </dl>
   )
@@ -137,11 +130,6 @@ function Countdown({ atMs, onEnd }: { readonly atMs: number; readonly onEnd: () 
 }
 
 function downloadValue(key: Bytes, value: Bytes): void {
-  download(
-    key
-      .replace(/[^\w.-]+/g, '_')
-      .slice(-100)
-      .replace(/^\.+/, '_'),
-    new Blob([toArray(value)], { type: 'application/octet-stream' })
-  )
+  const name = key.replace(/[^\w.-]+/g, '_').slice(-100)
+  download(name.replace(/^\.+/, '_'), new Blob([toArray(value)], { type: 'application/octet-stream' }))
 }

@@ -3,7 +3,7 @@ import { useEffect, useId, useRef, useState } from 'preact/hooks'
 import { asApiError, useStore } from '../api/index.ts'
 import { ErrorNotice } from '../parts/index.ts'
 import { type Bytes, keyText } from './bytes.ts'
-import { type KeyTree, PAGE_ENTRY_COUNT, type Row, rowId } from './key-tree.ts'
+import { type Entry, type KeyTree, PAGE_ENTRY_COUNT, type Row, rowId } from './key-tree.ts'
 
 interface TreeProps {
   /** The matches of a search have no folders to open or close. */
@@ -87,6 +87,28 @@ export function Tree({ tree, openKey, empty, treeRef, linkOf, onOpenKey, onFolde
     if (wanted === 'use') use(row, event.key === 'Enter')
     else moveTo(wanted)
   }
+  const renderRow = (row: Row, at: number): JSX.Element => (
+    <li
+      key={row.id}
+      id={elementId(row)}
+      role="treeitem"
+      class={'entry' in row ? undefined : `keys-${row.kind}`}
+      aria-level={row.depth + 1}
+      aria-expanded={row.kind === 'folder' ? row.isOpen : undefined}
+      aria-selected={row === openRow}
+      data-active={at === index}
+      style={{ '--depth': Math.min(row.depth, 8) }}
+      onClick={(event) => {
+        if (event.ctrlKey || event.metaKey || event.shiftKey) return // the browser opens the link elsewhere
+        event.preventDefault()
+        ;(event.target as Element).closest('ul')?.focus()
+        use(row, false)
+      }}
+    >
+      {'entry' in row ? renderEntry(row.entry, row.name, linkOf) : LABELS[row.kind]}
+    </li>
+  )
+
   const failed = rows.find((row) => row.kind === 'failed')
   return (
     <>
@@ -102,22 +124,7 @@ export function Tree({ tree, openKey, empty, treeRef, linkOf, onOpenKey, onFolde
         aria-activedescendant={elementId(rows[index])}
         onKeyDown={onKeyDown}
       >
-        {rows.map((row, at) => (
-          <TreeRow
-            key={row.id}
-            id={elementId(row)}
-            row={row}
-            isActive={at === index}
-            openKey={openKey}
-            link={row.kind === 'key' ? linkOf(row.entry.key) : undefined}
-            onClick={(event) => {
-              if (event.ctrlKey || event.metaKey || event.shiftKey) return // the browser opens the link elsewhere
-              event.preventDefault()
-              ;(event.target as Element).closest('ul')?.focus()
-              use(row, false)
-            }}
-          />
-        ))}
+        {rows.map(renderRow)}
       </ul>
     </>
   )
@@ -140,43 +147,15 @@ function actionForKey(key: string, rows: readonly Row[], row: Row): 'use' | numb
   return match && rows.indexOf(match)
 }
 
-function TreeRow({
-  id,
-  row,
-  isActive,
-  openKey,
-  link,
-  onClick
-}: {
-  id: string | undefined
-  row: Row
-  isActive: boolean
-  openKey: Bytes | undefined
-  link: string | undefined
-  onClick: (event: MouseEvent) => void
-}): JSX.Element {
-  const common = {
-    id,
-    role: 'treeitem',
-    'aria-level': row.depth + 1,
-    'data-active': isActive,
-    style: { '--depth': Math.min(row.depth, 8) },
-    onClick
-  } as const
-  if (!('entry' in row))
-    return (
-      <li {...common} class={`keys-${row.kind}`} aria-selected={false}>
-        {LABELS[row.kind]}
-      </li>
-    )
-  const { key, isFolder, isChanged, type, revision, expiresAt } = row.entry
+function renderEntry(entry: Entry, name: Bytes, linkOf: TreeProps['linkOf']): JSX.Element {
+  const { key, isFolder, isChanged, type, revision, expiresAt } = entry
   return (
-    <li {...common} aria-expanded={isFolder ? row.isOpen : undefined} aria-selected={!isFolder && key === openKey}>
+    <>
       <svg class="icon" viewBox="0 0 20 20" aria-hidden="true">
         {isFolder ? <path d="M8 6l4 4-4 4" /> : <circle cx="10" cy="10" r="1.2" />}
       </svg>
-      <a {...(link === undefined ? {} : { href: link, tabIndex: -1 })}>
-        <bdi class="mono">{keyText(row.name)}</bdi>
+      <a {...(isFolder ? {} : { href: linkOf(key), tabIndex: -1 })}>
+        <bdi class="mono">{keyText(name)}</bdi>
       </a>
       {isChanged === true && <span key={revision} class="keys-pulse" />}
       {type !== undefined && <small class="muted">{type}</small>}
@@ -187,6 +166,6 @@ function TreeRow({
           <path d="M10 7.5V10l1.8 1.2" />
         </svg>
       )}
-    </li>
+    </>
   )
 }

@@ -1,14 +1,13 @@
 /** The state of the keys view: the tree and the open key, and what keeps both current. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import { sleep } from '../../client/database/time.ts'
-import { type ApiError, ObservableValue, asApiError, useWhileVisible } from '../api/index.ts'
+import { useWhileVisible, repeat } from '../api/index.ts'
 import type { Bytes } from './bytes.ts'
 import type { DatabaseClient, Stored } from './database-client.ts'
 import { type Change, KeyTree } from './key-tree.ts'
 import { type Liveness, followChanges } from './live-changes.ts'
 import type { Scope } from './permissions.ts'
-import { coalesce } from './tasks.ts'
 import type { TreeOptions } from './key-tree.ts'
+import { createReader, type Reader } from './reader.ts'
 
 /** The interval in ms at which accumulated changes are rendered. */
 const DRAW_MS = 200
@@ -19,19 +18,8 @@ const EMPTY_FOLDERS_MS = 1000
  */
 const REREAD_MS = 10_000
 
-export interface OpenKey {
-  readonly key: Bytes
-  /**
-   * The result of reading the open key. `stored` is undefined if the key does not exist. After an error, `stored` keeps
-   * its previous value.
-   */
-  readonly state: ObservableValue<{
-    readonly isRead: boolean
-    readonly stored?: Stored | undefined
-    readonly error?: ApiError
-  }>
-  readonly reread: () => Promise<void>
-}
+/** What it reads is undefined if the key does not exist. */
+export type OpenKey = Reader<Stored | undefined> & { readonly key: Bytes }
 
 interface Shown extends Omit<TreeOptions, 'prefix'> {
   readonly database: DatabaseClient
@@ -39,18 +27,6 @@ interface Shown extends Omit<TreeOptions, 'prefix'> {
   readonly prefix: Bytes | undefined
   readonly key: Bytes | undefined
   readonly isPaused: boolean
-}
-
-function createOpenKey(database: DatabaseClient, key: Bytes): OpenKey {
-  const state: OpenKey['state'] = new ObservableValue<OpenKey['state']['value']>({ isRead: false })
-  const reread = coalesce(async () => {
-    try {
-      state.set({ isRead: true, stored: await database.read(key) })
-    } catch (thrown) {
-      state.set({ ...state.value, error: asApiError(thrown) })
-    }
-  })
-  return { key, state, reread }
 }
 
 export function useKeys({ database, prefix, separators, isReversed, key, isPaused }: Shown): {
@@ -63,7 +39,10 @@ export function useKeys({ database, prefix, separators, isReversed, key, isPause
     () => (prefix === undefined ? undefined : new KeyTree(database.scan, { prefix, separators, isReversed })),
     [database, prefix, separators, isReversed]
   )
-  const open = useMemo(() => (key === undefined ? undefined : createOpenKey(database, key)), [database, key])
+  const open = useMemo(
+    () => (key === undefined ? undefined : { key, ...createReader(() => database.read(key)) }),
+    [database, key]
+  )
   const [liveness, onLiveness] = useState<Liveness>('connecting')
   // A mutable object with the latest state, for the watch's callbacks. They need it because the watch keeps running
   // when the user opens another key.
@@ -96,9 +75,7 @@ export function useKeys({ database, prefix, separators, isReversed, key, isPause
         now.isTreeStale ||= changes.length > 0
         now.isKeyStale ||= changes.some((change) => change.key === now.open?.key)
       }
-      const every = async (ms: number, work: () => void | Promise<void>): Promise<void> => {
-        for (await sleep(ms, signal); !signal.aborted; await sleep(ms, signal)) await work()
-      }
+      const every = (ms: number, work: () => unknown): Promise<void> => repeat(ms, signal, work)
       const takes = (flag: 'isTreeStale' | 'isKeyStale'): boolean => now[flag] && !(now[flag] = false)
       await Promise.all([
         followChanges(database.watch(scopes), { apply, refresh, onLiveness }, signal),

@@ -1,7 +1,7 @@
 import type { ComponentProps, JSX, RefObject } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { type TokenPermissions, hashFor, mayLeave, navigate, useJson, useLocation } from '../api/index.ts'
-import { Badge, Button, Card, type Tone, pluralize, formatBytes, Cards, TextNotice } from '../parts/index.ts'
+import { Badge, Button, Card, type Tone, pluralize, formatBytes, Cards, TextNotice, Toggle } from '../parts/index.ts'
 import { type Bytes, NO_BYTES, keyText } from './bytes.ts'
 import { DatabaseClient } from './database-client.ts'
 import { type DatabaseSize, describeOtherDatabases, useDatabases, withPermissions } from './databases.tsx'
@@ -103,9 +103,7 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
           (tree !== undefined || isPaused) && (
             <>
               <Badge tone={tone}>{livenessText}</Badge>
-              <Button kind="quiet" onClick={() => setPaused(!isPaused)}>
-                {isPaused ? 'Resume' : 'Pause'}
-              </Button>
+              <Toggle isOn={isPaused} labels={['Pause', 'Resume']} onChange={setPaused} />
             </>
           )
         }

@@ -16,6 +16,19 @@ export function Button({ kind = 'plain', isBusy = false, onClick, ...rest }: But
   return <button type="button" class={`button ${kind}`} aria-disabled={isBusy} onClick={click} {...rest} />
 }
 
+interface ToggleProps extends Pick<ButtonProps, 'kind'> {
+  readonly isOn: boolean
+  readonly labels: readonly [whileOff: string, whileOn: string]
+  readonly onChange: (isOn: boolean) => void
+}
+
+/** A button that switches between two states, and names the other one. */
+export const Toggle = ({ kind = 'quiet', isOn, labels, onChange }: ToggleProps): JSX.Element => (
+  <Button kind={kind} onClick={() => onChange(!isOn)}>
+    {labels[Number(isOn)]}
+  </Button>
+)
+
 interface FieldProps {
   readonly label: string
   readonly hint?: string | undefined

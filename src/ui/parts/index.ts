@@ -1,5 +1,5 @@
 /** The components that all views share. */
-export { Button, Field, PageButtons, Select, SelectField, TextField } from './controls.tsx'
+export { Button, Field, PageButtons, Select, SelectField, TextField, Toggle } from './controls.tsx'
 export { useDebouncedInput } from './debounced-input.ts'
 export { Confirm, Dialog, FormDialog } from './dialog.tsx'
 export { DurationField } from './duration-field.tsx'
