@@ -35,34 +35,9 @@ export async function exportKeys(
   request: ExportRequest,
   observer: ProgressObserver
 ): Promise<ExportResult> {
-  const { to } = request
-  if (typeof to !== 'string') return await write(cluster, request, to, observer)
-  const target = await resolveTarget(to)
-  const file = await files.partial(target)
-  let result: ExportResult
-  try {
-    result = await write(cluster, request, (bytes) => file.appendFile(bytes), observer)
-    await publish(file, target)
-  } catch (cause) {
-    await discard(file, target)
-    throw new BackupError(`${(cause as Error).message}\nNothing was exported, and an older ${to} is untouched.`, {
-      cause
-    })
-  }
-  await syncName(target)
-  return result
-}
-
-async function write(
-  cluster: Cluster,
-  request: ExportRequest,
-  sink: Sink,
-  observer: ProgressObserver
-): Promise<ExportResult> {
   const result = { keyCount: 0, sizeBytes: 0, lost: new LostKeyList() }
-  await readKeys(
-    cluster,
-    request,
+  const writeTo =
+    (sink: Sink): Parameters<typeof readKeys>[2] =>
     async (keys) => {
       let text = ''
       for (const saved of keys) {
@@ -75,8 +50,24 @@ async function write(
       const bytes = Buffer.from(text)
       result.sizeBytes += bytes.length
       if (bytes.length > 0) await sink(bytes)
-    },
-    observer
-  )
+    }
+  const { to } = request
+  if (typeof to !== 'string') {
+    await readKeys(cluster, request, writeTo(to), observer)
+    return result
+  }
+  const target = await resolveTarget(to)
+  const file = await files.partial(target)
+  const append = writeTo((bytes) => file.appendFile(bytes))
+  try {
+    await readKeys(cluster, request, append, observer)
+    await publish(file, target)
+  } catch (cause) {
+    await discard(file, target)
+    throw new BackupError(`${(cause as Error).message}\nNothing was exported, and an older ${to} is untouched.`, {
+      cause
+    })
+  }
+  await syncName(target)
   return result
 }

@@ -26,6 +26,8 @@ const PAGE_MAX = { count: 1024, bytes: 1024 * 1024 } as const
 /** The assumed size of an element if the server does not report the size of a key. */
 const ELEMENT_BYTES_GUESS = 4096
 const CHANGED = 'it has changed while it was read; stop its writers, and retry the import'
+const RETYPED = 'its type has changed meanwhile'
+const RESTARTED = 'the stream has begun again with lower ids while it was read; retry the import'
 const UNWATCHED =
   'WATCH was rejected, so a large collection that changes meanwhile but keeps its length may arrive mixed; stop the writers, or give the user "+@transaction"'
 
@@ -105,7 +107,7 @@ export async function* readCollections(keys: readonly Buffer[], reading: ReadCon
   for (const [index, key] of keys.entries()) {
     const type = textOf(expectSuccess(types[index], 'TYPE'))
     if (type === 'none') others.vanishedCount++
-    else if (type === 'string') rejectChanged(key, others, reading)
+    else if (type === 'string') others.reject({ database, key }, 'changed', RETYPED)
     else if (!isCollection(type))
       others.reject({ database, key }, 'type_unsupported', `GoKeyDB does not have its type, ${type}`)
     else if (others.admits({ database, key }, 0)) found.push({ key, type })
@@ -156,13 +158,6 @@ async function* readWithGroups(
   yield* readLarge({ key, type, hasGroups: true }, count, reading)
 }
 
-const rejectChanged = (
-  key: Buffer,
-  batch: ImportBatch,
-  { database }: ReadContext,
-  error = 'its type has changed meanwhile'
-): void => batch.reject({ database, key }, 'changed', error)
-
 /** The commands sent after a collection's last page, to read its expiry and, for a stream, its metadata. */
 const closingCommands = ({ key, type }: Found, { expiryCommand }: ReadContext): Command[] => [
   [expiryCommand, wordOf(key)],
@@ -181,7 +176,7 @@ async function readSmall(found: readonly Found[], reading: ReadContext): Promise
   for (const [index, each] of found.entries()) {
     const [items, ...closing] = pages[index]!
     const page = { takenCount: 0, closing, hasExpiringFields: expiring.has(each) }
-    if (isWrongType(items)) rejectChanged(each.key, batch, reading)
+    if (isWrongType(items)) batch.reject({ database: reading.database, key: each.key }, 'changed', RETYPED)
     else addPage(each, expectSuccess(items, groups[index]![0]![0]!) as Replies, page, batch, reading)
   }
   return batch
@@ -209,6 +204,7 @@ async function findExpiringFields(
  */
 async function* readLarge(found: Found, count: number, reading: ReadContext): Batches {
   const { connection, options } = reading
+  const name = { database: reading.database, key: found.key }
   const [way, word] = [READERS[found.type], wordOf(found.key)]
   const [watched, counted] = await connection.send([
     ['WATCH', word],
@@ -233,18 +229,14 @@ async function* readLarge(found: Found, count: number, reading: ReadContext): Ba
     const closing = next === undefined ? await connection.send(closingCommands(found, reading)) : undefined
     const page = { takenCount, lastTaken, closing, hasExpiringFields }
     isGoing = false
-    if (items === undefined) rejectChanged(found.key, batch, reading)
+    if (items === undefined) batch.reject(name, 'changed', RETYPED)
     else if (closing !== undefined && cursor !== undefined && closing[0] !== MISSING && (await hasChanged()))
-      rejectChanged(found.key, batch, reading, CHANGED)
+      batch.reject(name, 'changed', CHANGED)
     else isGoing = addPage(found, items, page, batch, reading) && next !== undefined
     const elements = way.elements(items ?? [])
     takenCount += elements.length
     lastTaken = elements.at(-1) ?? lastTaken
-    batch.inside = {
-      name: keyName({ database: reading.database, key: found.key }),
-      doneCount: takenCount,
-      count: length
-    }
+    batch.inside = { name: keyName(name), doneCount: takenCount, count: length }
     cursor = next
     yield batch
   }
@@ -286,18 +278,16 @@ function addPage(
     batch.reject({ database, key }, 'value_too_large', `an element has more than ${VALUE_SIZE_BYTES_MAX} bytes`)
     return false
   }
-  const history =
-    info === undefined
-      ? undefined
-      : parseHistory(expectSuccess(info, 'XINFO STREAM') as Replies, takenCount + elements.length)
+  const stream = info === undefined ? undefined : (expectSuccess(info, 'XINFO STREAM') as Replies)
+  const history = stream && parseHistory(stream, takenCount + elements.length)
   const [newestId = '0-0'] = elements.at(-1) ?? lastTaken ?? []
   if (history !== undefined && idNumber(history[0]!) < idNumber(newestId)) {
-    rejectChanged(key, batch, reading, 'the stream has begun again with lower ids while it was read; retry the import')
+    batch.reject({ database, key }, 'changed', RESTARTED)
     return false
   }
   if (!batch.addElements({ database, key, expiresAtMs, type, elements, history, isFirst, isLast })) return false
   if (isLast && hasExpiringFields) batch.omissions.push({ database, key, what: 'the expiry of its fields' })
-  if (info !== undefined && Number(fieldOf(info as Replies, 'iids-tracked')) > 0)
+  if (stream !== undefined && Number(fieldOf(stream, 'iids-tracked')) > 0)
     batch.omissions.push({ database, key, what: 'the ids by which XADD detects duplicates' })
   return true
 }

@@ -104,15 +104,9 @@ export class RedisConnection {
     const tls = certificate && { cert: Buffer.from(certificate.cert), key: Buffer.from(certificate.key) }
     const isVerified = server.isUnverified !== true || ca !== undefined
     if (!isVerified) note("as the address says, the source's certificate is not verified; --source-ca verifies it")
+    const name = isIP(host) === 0 && { servername: host }
     this.#socket = isTls
-      ? connectTls({
-          host,
-          port,
-          ca,
-          rejectUnauthorized: isVerified,
-          ...tls,
-          ...(isIP(host) === 0 && { servername: host })
-        })
+      ? connectTls({ host, port, ca, rejectUnauthorized: isVerified, ...tls, ...name })
       : connect({ host, port })
     this.#socket
       .setNoDelay()
@@ -139,17 +133,14 @@ export class RedisConnection {
         this.#reader.add(next.value)
       }
     } catch (cause) {
-      const { isTls } = this.#server
       const last = replies.at(-1)
       // Redis closes a connection after "DENIED" and "ERR max number of clients reached".
       const error =
         last instanceof ErrorReply && /^(DENIED|ERR max)/.test(last.text) ? last.text : explainConnectionError(cause)
-      const advice =
-        !isTls && this.#socket.bytesRead === 0 && /closed|ECONNRESET/.test(error)
-          ? '; if it wants TLS, write rediss://'
-          : isTls && this.#socket.bytesRead === 0 && error.includes('silent')
-            ? '; does it speak TLS, which the address asks for?'
-            : ''
+      const [symptom, hint] = this.#server.isTls
+        ? [/silent/, 'does it speak TLS, which the address asks for?']
+        : [/closed|ECONNRESET/, 'if it wants TLS, write rediss://']
+      const advice = this.#socket.bytesRead === 0 && symptom.test(error) ? `; ${hint}` : ''
       throw new Error(`${endpointText(this.#server)}: ${error}${advice}`, { cause })
     }
     this.#socket.setTimeout(0)

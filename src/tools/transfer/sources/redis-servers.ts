@@ -7,6 +7,11 @@ import type { Server, SourceOptions } from './source.ts'
 
 const SLOT_COUNT = 16_384
 const RESHARDING = 'retry the import when its slots have stopped moving'
+const ADVICE_BY_CODE = [
+  [/^NOAUTH/, PASSWORD_ADVICE],
+  [/^NOPERM/, 'the user needs "~* +@read +@transaction +select +info", and in a cluster "+cluster|nodes"'],
+  [/^(MOVED|ASK|TRYAGAIN) /, `the cluster has changed, so ${RESHARDING}`]
+] as const
 
 /** One server with keys: a Redis by itself, or a master of a cluster. */
 export interface Shard {
@@ -20,14 +25,8 @@ export interface Shard {
 /** @throws {Error} if the reply is an error */
 export function expectSuccess(reply: Reply | undefined, command: string): Exclude<Reply, ErrorReply> {
   if (!(reply instanceof ErrorReply)) return reply ?? null
-  const advice = reply.text.startsWith('NOAUTH')
-    ? `; ${PASSWORD_ADVICE}`
-    : reply.text.startsWith('NOPERM')
-      ? '; the user needs "~* +@read +@transaction +select +info", and in a cluster "+cluster|nodes"'
-      : /^(MOVED|ASK|TRYAGAIN) /.test(reply.text)
-        ? `; the cluster has changed, so ${RESHARDING}`
-        : ''
-  throw new Error(`${command} was rejected: ${reply.text}${advice}`)
+  const advice = ADVICE_BY_CODE.find(([code]) => code.test(reply.text))?.[1]
+  throw new Error(`${command} was rejected: ${reply.text}${advice === undefined ? '' : `; ${advice}`}`)
 }
 
 export const textOf = (reply: Reply | undefined): string =>
@@ -52,15 +51,6 @@ export async function logIn(server: Server, options: SourceOptions): Promise<Red
     connection[Symbol.dispose]()
     throw error
   }
-}
-
-async function withConnection<Result>(
-  server: Server,
-  options: SourceOptions,
-  use: (connection: RedisConnection) => Promise<Result>
-): Promise<Result> {
-  using connection = await logIn(server, options)
-  return await use(connection)
 }
 
 export const fetchInfo = async (connection: RedisConnection): Promise<string> =>
@@ -88,7 +78,8 @@ async function fetchMasters(
 /** Detects resharding. @throws {Error} if a Redis Cluster master's hash slots have changed or are migrating */
 export async function checkSlots({ server, slots }: Omit<Shard, 'databases'>, options: SourceOptions): Promise<void> {
   if (slots === undefined) return
-  const masters = await withConnection(server, options, (connection) => fetchMasters(connection, server))
+  using connection = await logIn(server, options)
+  const masters = await fetchMasters(connection, server)
   if (slots.includes('[') || masters.find(({ isQueried }) => isQueried)?.slots !== slots)
     throw new Error(`slots of ${endpointText(server)} are moving or have moved, so keys may be missed; ${RESHARDING}`)
 }
@@ -120,16 +111,17 @@ function parseShard(server: Server, slots: string | undefined, info: string): Sh
 
 /** Finds the servers that hold keys. @throws {Error} if an import from them could miss some */
 export async function discoverShards(first: Server, options: SourceOptions): Promise<Shard[]> {
-  const { info, masters } = await withConnection(first, options, async (connection) => {
-    const info = await fetchInfo(connection)
-    return { info, masters: /^cluster_enabled:1/m.test(info) ? await fetchMasters(connection, first) : undefined }
-  })
+  using connection = await logIn(first, options)
+  const info = await fetchInfo(connection)
   if (/^\w+_mode:sentinel/m.test(info)) throw new Error('this is a Sentinel; name the master that it watches')
-  if (masters === undefined) return [parseShard(first, undefined, info)]
+  if (!/^cluster_enabled:1/m.test(info)) return [parseShard(first, undefined, info)]
+  const masters = await fetchMasters(connection, first)
+  connection[Symbol.dispose]() // the server may have room for only one more client
   const holders: Shard[] = []
   for (const master of masters) {
     await checkSlots(master, options)
-    holders.push(parseShard(master.server, master.slots, await withConnection(master.server, options, fetchInfo)))
+    using connection = await logIn(master.server, options)
+    holders.push(parseShard(master.server, master.slots, await fetchInfo(connection)))
   }
   const slotCount = masters
     .flatMap(({ slots }) => slots.split(' ').map((range) => range.split('-').map(Number)))
