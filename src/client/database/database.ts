@@ -3,7 +3,6 @@ import {
   checkAmount,
   checkDatabase,
   checkFunction,
-  checkInteger,
   checkKey,
   checkList,
   checkOptions,
@@ -31,14 +30,13 @@ import { BYTES, decodeTextKey, jsonEncoding, TEXT } from './encodings.ts'
 import type { Schema } from './encodings.ts'
 import { closedError, GoKeyDbError, isTemporary, throwToCaller, unchangedError } from './errors.ts'
 import { BackendHandle } from './backend-handle.ts'
-import { countKeys, decodeListed, decodeListedKey, PAGE, PAGE_LIMIT_MAX, readRange, undecoded } from './listing.ts'
+import { countKeys, decodeListed, decodeListedKey, readRange, readPage } from './listing.ts'
 import { createLease, type Lease } from './group-lease.ts'
 import { acquire, checkTtl, lostError } from './lock.ts'
 import type { Lock, LockOptions } from './lock.ts'
 import { andThen, resolveAll } from './maybe-promise.ts'
 import { fetchHealth, fetchText } from './operations.ts'
 import { backUp, backUpContinuously, restore } from './backups.ts'
-import { cursorAfter, parseCursor } from './page-cursor.ts'
 import { Queue } from './queues/queue.ts'
 import { countRequest } from './rate-limit.ts'
 import type { RateLimit, RateLimitOptions } from './rate-limit.ts'
@@ -279,12 +277,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   /** Deletes a key. @returns whether it existed */
   delete(key: KeyInput, options?: WriteOptions): Promise<boolean> {
     return this.#call('delete', key, async () => {
-      const result = await writeForResult(
-        this.#view,
-        { op: 'delete', key: addPrefix(this.#view, 'key', key) },
-        checkOptions(options, WRITE)
-      )
-      return result.deleted === true
+      const operation = { op: 'delete', key: addPrefix(this.#view, 'key', key) } as const
+      return (await writeForResult(this.#view, operation, checkOptions(options, WRITE))).deleted === true
     })
   }
 
@@ -346,15 +340,10 @@ export class Database<Value = string, Input = Value, Key = string> implements As
 
   /** Removes a key's expiry. The key keeps its revision. @returns whether the key exists */
   persist(key: KeyInput, options?: WriteOptions): Promise<boolean> {
-    return this.#call('persist', key, async () =>
-      wasFound(
-        await writeForResult(
-          this.#view,
-          { op: 'persist', key: addPrefix(this.#view, 'key', key) },
-          checkOptions(options, WRITE)
-        )
-      )
-    )
+    return this.#call('persist', key, async () => {
+      const operation = { op: 'persist', key: addPrefix(this.#view, 'key', key) } as const
+      return wasFound(await writeForResult(this.#view, operation, checkOptions(options, WRITE)))
+    })
   }
 
   /**
@@ -496,19 +485,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * @throws {GoKeyDbError} `invalid_argument` if `cursor` is not that of a page
    */
   page(options?: PageOptions): Promise<EntryPage<Value, Key>> {
-    return this.#call('page', undefined, async () => {
-      const { cursor, limit = 100, ...range } = checkOptions(options, PAGE)
-      checkInteger('options.limit', limit, 1, PAGE_LIMIT_MAX)
-      // One more key shows whether another page follows.
-      const listing = { withValues: true, decode: undecoded, after: parseCursor(cursor), isInCall: true }
-      const found = await Array.fromAsync(readRange(this.#view, { ...range, limit: limit + 1 }, listing))
-      const entries: Array<Entry<Value, Key>> = []
-      for (const stored of found.slice(0, limit)) {
-        const entry = await decodeListed(this.#view, stored, range)
-        if (entry !== undefined) entries.push(entry)
-      }
-      return { entries, cursor: found.length > limit ? cursorAfter(found[limit - 1]!.key) : undefined }
-    })
+    return this.#call('page', undefined, () => readPage(this.#view, options))
   }
 
   /**

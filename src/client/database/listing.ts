@@ -7,14 +7,15 @@ import {
   checkOptions,
   checkPrefix,
   invalidArgument,
-  parseRequestOptions
+  parseRequestOptions,
+  mustBe
 } from './arguments.ts'
 import type { Bound, RequestOptions, StoredEntry } from './backend.ts'
-import { compareBytes } from './bytes.ts'
+import { compareBytes, bytesOf } from './bytes.ts'
 import type { Bytes } from './bytes.ts'
 import { GoKeyDbError } from './errors.ts'
 import { andThen, type MaybePromise } from './maybe-promise.ts'
-import type { Entry, ListOptions } from './types.ts'
+import type { Entry, ListOptions, EntryPage, PageOptions } from './types.ts'
 import { addPrefix, reportInvalid, tryDecode, tryKey } from './view.ts'
 import type { Scope, View } from './view.ts'
 
@@ -33,8 +34,8 @@ const RANGE = [
   'onInvalid'
 ] as const
 const LIST = [...RANGE, 'order'] as const
-export const PAGE = [...RANGE, 'cursor'] as const
-export const PAGE_LIMIT_MAX = 10_000
+const PAGE = [...RANGE, 'cursor'] as const
+const PAGE_LIMIT_MAX = 10_000
 
 interface Listing<Item> {
   readonly withValues: boolean
@@ -92,6 +93,27 @@ export async function* readRange<Item>(
     }
 }
 
+/** Implements `Database.page`. A page's cursor is its last key, in hexadecimal. */
+export async function readPage<Value, Key>(
+  view: View<Value, Key>,
+  options: PageOptions | undefined
+): Promise<EntryPage<Value, Key>> {
+  const { cursor, limit = 100, ...range } = checkOptions(options, PAGE)
+  checkInteger('options.limit', limit, 1, PAGE_LIMIT_MAX)
+  if (cursor !== undefined && (typeof cursor !== 'string' || !/^(?:[0-9a-f]{2}){1,1024}$/.test(cursor)))
+    throw mustBe('options.cursor', 'the cursor of the page before, unchanged', cursor)
+  const after = cursor === undefined ? undefined : Uint8Array.fromHex(cursor)
+  const listing = { withValues: true, decode: (stored: StoredEntry) => stored, after, isInCall: true }
+  // One more key shows whether another page follows.
+  const found = await Array.fromAsync(readRange(view, { ...range, limit: limit + 1 }, listing))
+  const entries: Array<Entry<Value, Key>> = []
+  for (const stored of found.slice(0, limit)) {
+    const entry = await decodeListed(view, stored, range)
+    if (entry !== undefined) entries.push(entry)
+  }
+  return { entries, cursor: found.length > limit ? bytesOf(found[limit - 1]!.key).toHex() : undefined }
+}
+
 /** Counts the stored keys with a prefix, without fetching them. The timeout holds for each page. */
 export async function countKeys(view: Scope, prefix: Bytes, options: RequestOptions): Promise<number> {
   const { handle, database } = view
@@ -119,8 +141,6 @@ export function decodeListedKey<Key>(
   onInvalid(error, key as Bytes)
   return undefined
 }
-
-export const undecoded = (stored: StoredEntry): StoredEntry => stored
 
 /** Decodes a listed entry. @returns undefined after reporting a value that the view cannot decode */
 export function decodeListed<Value, Key>(

@@ -1,5 +1,5 @@
 /** Timer and `AbortSignal` helpers that work in every JavaScript runtime. */
-import { exponentialDelays, withJitter } from '../../base/backoff.ts'
+import { type DelaySchedule, exponentialDelays, withJitter } from '../../base/backoff.ts'
 
 // The timers and clocks are captured at import time, so that fake timers that a test installs later do not stall the
 // client's requests and lock renewals.
@@ -139,15 +139,14 @@ export function within<Result>(
   })
 }
 
-/** The retry backoff in ms, sized for an election, which takes 0.1 to 2 s. */
-const backoff = exponentialDelays(50, 1000)
+/** Adds jitter to a schedule of delays, so that clients do not retry in step. */
+const jittered =
+  (delays: DelaySchedule): DelaySchedule =>
+  (count) =>
+    withJitter(delays(count), Math.random())
 
-/** The backoff after `failureCount` failures, in ms, with jitter so that clients do not retry in step. */
-export const backoffMs = (failureCount: number): number => withJitter(backoff(failureCount), Math.random())
+/** The backoff in ms after a number of failures, sized for an election, which takes 0.1 to 2 s. */
+export const backoffMs = jittered(exponentialDelays(50, 1000))
 
-/** The backoff after conflicts. It stays short, so that the oldest callers do not starve. */
-const conflictBackoff = exponentialDelays(2, 64)
-
-/** The backoff after `conflictCount` conflicts of an optimistic write, in ms, with jitter. */
-export const conflictBackoffMs = (conflictCount: number): number =>
-  withJitter(conflictBackoff(conflictCount), Math.random())
+/** The same after conflicts of an optimistic write. It stays short, so that the oldest callers do not starve. */
+export const conflictBackoffMs = jittered(exponentialDelays(2, 64))

@@ -1,6 +1,7 @@
 /** Publishes calls and jobs on `node:diagnostics_channel` (`docs/how-to/tracing.md`). Browsers have no channels. */
 import type { Bytes } from './bytes.ts'
 import type { Job } from './queues/types.ts'
+import { orElse } from '../../base/or-else.ts'
 
 /** The message of the tracing channel `gokeydb:call`. */
 export interface CallTrace {
@@ -52,10 +53,5 @@ export function encodeCarrier(queue: string): Bytes {
   return text === '{}' || new TextEncoder().encode(text).length > CARRIER_BYTES_MAX ? '' : text
 }
 
-export function decodeCarrier(text: string | undefined): JobTrace['carrier'] {
-  try {
-    return { ...(JSON.parse(text ?? '{}') as object) }
-  } catch {
-    return {}
-  }
-}
+export const decodeCarrier = (text = '{}'): JobTrace['carrier'] =>
+  orElse({}, () => ({ ...(JSON.parse(text) as object) }))

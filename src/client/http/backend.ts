@@ -217,14 +217,10 @@ export class HttpBackend implements Backend {
       ...channels.map((channel): QueryField => ['channel', channel]),
       ...patterns.map((pattern): QueryField => ['pattern', pattern])
     ]
-    return this.#watches().watch(encodeQuery(fields), parseChannelEvent, signal, () =>
-      this.#streamAlone(
-        buildStreamRequest('/v1/subscribe', CONFIRM_MS_MAX, fields),
-        KEEP_ALIVE_MS_MAX,
-        signal,
-        parseChannelEvent
-      )
-    )
+    return this.#watches().watch(encodeQuery(fields), parseChannelEvent, signal, () => {
+      const request = buildStreamRequest('/v1/subscribe', CONFIRM_MS_MAX, fields)
+      return this.#streamAlone(request, KEEP_ALIVE_MS_MAX, signal, parseChannelEvent)
+    })
   }
 
   /**

@@ -82,13 +82,8 @@ export function createSender(
   if (error !== undefined) throw invalidArgument('options.certificate', `cannot be used: ${error}`)
   if (ca !== undefined && !pemOf(ca).includes('-----BEGIN '))
     throw invalidArgument('options.ca', 'is not PEM; give the contents of the file, not its path')
-  return moduleSender(
-    {
-      ...(certificate && { cert: pemOf(certificate.cert), key: pemOf(certificate.key) }),
-      ...(ca !== undefined && { ca: pemOf(ca) })
-    },
-    onClosed
-  )
+  const own = certificate && { cert: pemOf(certificate.cert), key: pemOf(certificate.key) }
+  return moduleSender({ ...own, ...(ca !== undefined && { ca: pemOf(ca) }) }, onClosed)
 }
 
 /** Why a certificate cannot be presented, or undefined if it can. The text never quotes the key. Needs Node.js. */

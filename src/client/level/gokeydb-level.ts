@@ -1,6 +1,6 @@
 import { AbstractLevel } from 'abstract-level'
 import type { AbstractDatabaseOptions } from 'abstract-level'
-import { GoKeyDbError, wrongType } from '../database/index.ts'
+import { GoKeyDbError, wrongType, unchangedError } from '../database/index.ts'
 import type { Operation, OperationResult } from '../database/index.ts'
 import { HttpBackend } from '../http/index.ts'
 import type { ConnectOptions } from '../http/index.ts'
@@ -163,16 +163,10 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
   /** Reads keys in one transaction, or in halves if their values are too large for one response. */
   async #read(keys: readonly Buffer[]): Promise<readonly OperationResult[]> {
     try {
-      const response = await this.#backend.transact({
-        database: this.database,
-        checks: [],
-        operations: keys.map((key) => ({ op: 'get', key: storedKeyOf(key) }))
-      })
+      const operations = keys.map((key): Operation => ({ op: 'get', key: storedKeyOf(key) }))
+      const response = await this.#backend.transact({ database: this.database, checks: [], operations })
       if (response.kind === 'committed' && response.results?.length === keys.length) return response.results
-      throw new GoKeyDbError('the response to a read has no results', {
-        code: 'unexpected_response',
-        outcome: 'unchanged'
-      })
+      throw unchangedError('unexpected_response', 'the response to a read has no results')
     } catch (error) {
       if (!(error instanceof GoKeyDbError) || error.code !== 'operation_invalid' || keys.length === 1) throw error
       const half = keys.length >> 1
