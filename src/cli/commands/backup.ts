@@ -11,7 +11,6 @@ import {
   rejectTerminal
 } from '../data/backup-command-runner.ts'
 import { lostFacts, lostLines } from '../data/lost-keys.ts'
-import { jsonLine } from '../output/escapes.ts'
 import { formatSize } from '../output/text.ts'
 import { defineCommand } from '../parsing/command.ts'
 
@@ -67,37 +66,28 @@ See docs/how-to/backup.md.`,
         const changes = isFull ? '' : `${countText(recordCount, 'change')} among `
         const what = `${changes}${countText(keyCount, 'key')} of ${countText(partitionCount, 'partition')}`
         const facts = { file, keyCount, changeCount: isFull ? null : recordCount, partitionCount, sizeBytes, timeMs }
-        const lines = json
-          ? [jsonLine({ ...facts, ...lostFacts(lost) }).trimEnd()]
-          : [
-              `saved ${what} ${when}: ${file === '-' ? 'stdout' : file}, ${formatSize(sizeBytes)}`,
-              ...lostLines(lost, !isFull)
-            ]
-        for (const line of lines) run.say(line, path === '-' ? 'stderr' : 'stdout')
+        const line = `saved ${what} ${when}: ${file === '-' ? 'stdout' : file}, ${formatSize(sizeBytes)}`
+        run.report(path, [line, ...lostLines(lost, !isFull)], json && { ...facts, ...lostFacts(lost) })
       }
       if (everyMs !== undefined) {
         const stop = new AbortController()
         for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => stop.abort())
-        const request = { directory: path, everyMs, retentionMs, skipLost, signal: stop.signal }
-        return await backUpContinuously(
-          nodes,
-          {
-            ...request,
-            onPoint: (point) => report(point, point.path, point.isFull, `as of ${timeText(point.timeMs)}`),
-            onError: (error) => run.say(`the backup goes on after an error: ${messageOf(error)}`, 'stderr')
-          },
-          run.progress
-        )
+        const request: Parameters<typeof backUpContinuously>[1] = {
+          directory: path,
+          everyMs,
+          retentionMs,
+          skipLost,
+          signal: stop.signal,
+          onPoint: (point) => report(point, point.path, point.isFull, `as of ${timeText(point.timeMs)}`),
+          onError: (error) => run.say(`the backup goes on after an error: ${messageOf(error)}`, 'stderr')
+        }
+        return await backUpContinuously(nodes, request, run.progress)
       }
       const print = async (bytes: Buffer): Promise<void> => {
         if (!(await run.streams.print(bytes))) throw new BackupError('the reader of stdout has ended')
       }
-      const saved = await backUp(
-        nodes,
-        run.files,
-        { to: path === '-' ? print : path, bases, skipLost, force },
-        run.progress
-      )
+      const to = path === '-' ? print : path
+      const saved = await backUp(nodes, run.files, { to, bases, skipLost, force }, run.progress)
       report(saved, path, bases.length === 0, run.took)
     })
 })

@@ -3,8 +3,8 @@ import { readBytes, parseError, isObject, stepJson } from '../../client/http/ind
 import type { JsonObject } from '../../client/http/index.ts'
 import { defineDataCommand } from '../data/data-command.ts'
 import { EXIT } from '../data/exit-codes.ts'
-import { printWritten, reportFailure } from '../data/session.ts'
-import { conflictText, FENCED_FLAG, readFence, sendBatch } from '../data/writes.ts'
+import { printWritten } from '../data/session.ts'
+import { FENCED_FLAG, readFence, sendBatch, reportConflict } from '../data/writes.ts'
 import { escapeBytes, jsonLine } from '../output/escapes.ts'
 import { Table } from '../output/table.ts'
 import type { Cell } from '../output/table.ts'
@@ -46,12 +46,7 @@ faster if its keys of database 0 have the same {tag}.
     )
     if (status === 412) {
       const check = Number(response['check'])
-      return reportFailure(
-        session,
-        EXIT.conflict,
-        conflictText(conditions[check - checks.length]?.flag ?? `check ${check}`, Number(response['revision'])),
-        response
-      )
+      return reportConflict(session, conditions[check - checks.length]?.flag ?? `check ${check}`, response)
     }
     const results = objectsOf(response['results'])
     const rows = operations.map((operation, index) => [

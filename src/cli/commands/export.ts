@@ -5,7 +5,6 @@ import { looksLikeAddress } from '../requests/addresses.ts'
 import { BackupCommandRunner, CLUSTER_FLAGS, readCluster } from '../data/backup-command-runner.ts'
 import { ESCAPED_FLAG } from '../data/data-command.ts'
 import { lostFacts, lostLines } from '../data/lost-keys.ts'
-import { jsonLine } from '../output/escapes.ts'
 import { formatSize } from '../output/text.ts'
 import { defineCommand } from '../parsing/command.ts'
 
@@ -56,12 +55,8 @@ Exit codes: 0 done, or the reader of stdout has ended, 1 failed, 2 bad usage.`,
       )
       if (exported === undefined) return
       const { keyCount, sizeBytes, lost } = exported
-      const lines = json
-        ? [jsonLine({ file: path, keyCount, sizeBytes, ...lostFacts(lost) }).trimEnd()]
-        : [
-            `exported ${countText(keyCount, 'key')} ${run.took}: ${path === '-' ? 'stdout' : path}, ${formatSize(sizeBytes)}`,
-            ...lostLines(lost, false, 'export')
-          ]
-      for (const line of lines) run.say(line, path === '-' ? 'stderr' : 'stdout')
+      const line = `exported ${countText(keyCount, 'key')} ${run.took}: ${path === '-' ? 'stdout' : path}, ${formatSize(sizeBytes)}`
+      const facts = { file: path, keyCount, sizeBytes, ...lostFacts(lost) }
+      run.report(path, [line, ...lostLines(lost, false, 'export')], json && facts)
     })
 })

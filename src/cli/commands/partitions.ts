@@ -22,8 +22,9 @@ export const partitionsCommand = defineCommand({
  * do
  */
 export async function fetchPartitionsText(node: NodeClient, json = false): Promise<string> {
-  const partitions = await node.partitions()
-  return json ? jsonText({ partitions }) : renderPartitions(partitions, node.url.replace('http://', ''))
+  const { partitions } = await node.call('/v1/partitions')
+  if (!Array.isArray(partitions)) throw node.unexpectedResponse(200)
+  return json ? jsonText({ partitions }) : renderPartitions(partitions as Partition[], node.url.replace('http://', ''))
 }
 
 /**
@@ -41,18 +42,15 @@ export function renderPartitions(partitions: readonly Partition[], address: stri
     each.preferred ?? '-',
     ...[each.revision, each.keyCount].map((figure) => String(figure ?? UNKNOWN))
   ])
-  const note = (state: string, text: string): string[] => {
+  const notes = Object.entries({
+    unconfirmed:
+      'the node marked with ? is the last known master, but has not confirmed that it still is the master; it may be busy or lost',
+    none: 'none of the replicas is the master now; an election takes a few seconds',
+    unknown: `the master is unknown, because some replicas did not respond; ${seeMembers}`
+  }).flatMap(([state, text]) => {
     const count = partitions.filter(({ masterState }) => masterState === state).length
-    return count === 0 ? [] : [`${count} of ${partitions.length} partitions: ${text}\n`]
-  }
-  const notes = [
-    ...note(
-      'unconfirmed',
-      'the node marked with ? is the last known master, but has not confirmed that it still is the master; it may be busy or lost'
-    ),
-    ...note('none', 'none of the replicas is the master now; an election takes a few seconds'),
-    ...note('unknown', `the master is unknown, because some replicas did not respond; ${seeMembers}`)
-  ]
+    return count === 0 ? [] : `${count} of ${partitions.length} partitions: ${text}\n`
+  })
   return `${formatTable([COLUMN_NAMES, ...rows])}${notes.length === 0 ? '' : '\n'}${notes.join('')}`
 }
 

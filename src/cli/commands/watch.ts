@@ -64,11 +64,8 @@ prints "reset" (forget what you know), the present state, and "current". With --
       const changes = event.kind === 'changes' ? event.changes : []
       const rows = event.kind === 'reset' || event.kind === 'current' ? [['-', event.kind]] : changes.map(rowOf)
       left -= changes.length
-      if (
-        !(await streams.print(json ? eventJson(event, database).map(jsonLine).join('') : table.text(rows))) ||
-        left <= 0
-      )
-        break
+      const text = json ? eventJson(event, database).map(jsonLine).join('') : table.text(rows)
+      if (!(await streams.print(text)) || left <= 0) break
     }
     return EXIT.done
   }

@@ -1,5 +1,5 @@
 /** What `backup`, `restore`, `verify`, `import` and `export` share. Their work is done in `src/client`. */
-import { countText, messageOf } from '../../base/index.ts'
+import { countText, messageOf, toTerminalSafeJson } from '../../base/index.ts'
 import { BackupError, BackupFileManager } from '../../tools/backup/index.ts'
 import type { ProgressObserver } from '../../tools/backup/index.ts'
 import { GoKeyDbError, TIMEOUT_MS_MAX } from '../../client/database/index.ts'
@@ -91,6 +91,11 @@ export class BackupCommandRunner {
   say(line: string, stream: 'stdout' | 'stderr' = 'stdout'): void {
     this.progress.clear()
     printText(this.#context.stdio[stream], `${line}\n`)
+  }
+
+  /** Prints a result: `json` if it is given, or else `lines`. It goes to stderr if `path` stands for stdout. */
+  report(path: string, lines: readonly string[], json: object | false): void {
+    for (const line of json ? [toTerminalSafeJson(json)] : lines) this.say(line, path === '-' ? 'stderr' : 'stdout')
   }
 
   /** Prints any error of `work`. @returns its exit code (default 0); 1, or 5 if a restore stopped halfway */

@@ -86,22 +86,16 @@ export function defineDataCommand<Action, FlagName extends string>(
 }
 
 async function inSession(
-  { urls: given, database, timeoutMs, json }: DataLine<unknown>,
+  { urls: given, database: chosen, timeoutMs, json }: DataLine<unknown>,
   { stdio, getCredentials }: Context,
   body: (session: Session) => Promise<number>
 ): Promise<number> {
   const urls = given.length > 0 ? given : localUrls()
   const backend = new HttpBackend({ urls, timeoutMs, ...(await getCredentials()) })
-  const db = createDatabase(backend).database(database ?? 0)
-  const session = {
-    backend,
-    db,
-    urls,
-    database: database ?? 0,
-    isDatabaseGiven: database !== undefined,
-    json,
-    streams: new CommandStreams(stdio)
-  }
+  const database = chosen ?? 0
+  const db = createDatabase(backend).database(database)
+  const streams = new CommandStreams(stdio)
+  const session = { backend, db, urls, database, isDatabaseGiven: chosen !== undefined, json, streams }
   try {
     return await body(session)
   } catch (error) {

@@ -95,20 +95,16 @@ export async function write(
   )
   const response = parseTransactionResponse(json)
   if (response.kind === 'committed') return committed(response.revision, response.results?.[0] ?? {})
-  return reportFailure(
-    session,
-    EXIT.conflict,
-    conflictText(conditions[response.check]?.flag ?? 'a condition', response.revision),
-    json
-  )
+  return reportConflict(session, conditions[response.check]?.flag ?? 'a condition', json)
 }
 
 /**
- * The message for a failed write condition.
+ * Reports the node's response to a failed condition.
  * @param what the flag or check that does not hold
- * @param revision the key's current revision, or 0 if it is absent
  */
-export function conflictText(what: string, revision: number): string {
-  if (what === '--fenced') return '--fenced: the lock is no longer held; nothing was changed'
-  return `${what} does not hold: the key ${revision === 0 ? 'does not exist' : `is at revision ${revision}`}; nothing was changed`
+export function reportConflict(session: Session, what: string, response: JsonObject): Promise<number> {
+  const revision = Number(response['revision'])
+  const state = revision === 0 ? 'does not exist' : `is at revision ${revision}`
+  const why = what === '--fenced' ? '--fenced: the lock is no longer held' : `${what} does not hold: the key ${state}`
+  return reportFailure(session, EXIT.conflict, `${why}; nothing was changed`, response)
 }

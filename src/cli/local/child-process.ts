@@ -63,7 +63,8 @@ export function spawnNode(main: string, node: SupervisedNode, events: ChildEvent
  * Calls `stop` when the supervisor has exited, so that no node keeps running. Does nothing in a process without one.
  */
 export function onSupervisorGone(stop: () => void): void {
-  if (process.connected === false) return stop()
-  if (process.connected) process.once('disconnect', stop)
+  if (process.connected === undefined) return
+  if (!process.connected) return stop()
+  process.once('disconnect', stop)
   process.channel?.unref()
 }

@@ -4,12 +4,6 @@ import type { Clock, NodeEndpoint, Layout } from '../../tools/lab/index.ts'
 import type { LocalNode } from './resolve-local.ts'
 import type { Supervisor } from './supervisor.ts'
 
-/**
- * Reads the node's private key from its data directory, and returns a function that signs a credential with that key,
- * usable in place of an administrator's token.
- */
-export type KeyProofs = (directory: string) => Promise<() => string>
-
 /** The platform services that the command `gokeydb local` needs, such as a clock. */
 export interface LocalHost {
   /** The memory that the container allows for all nodes together, or Infinity. */
@@ -19,7 +13,8 @@ export interface LocalHost {
    * expired meanwhile as lost.
    */
   readonly nowMs: () => number
-  readonly keyProofs: KeyProofs
+  /** Reads a node's key from its data directory. The result signs credentials that count as an administrator's token. */
+  readonly keyProofs: (directory: string) => Promise<() => string>
   /** The id of the living process that uses a data directory, if there is one. */
   readonly holderOf: (directory: string) => Promise<number | undefined>
 }
@@ -38,7 +33,7 @@ export function localLab(
   { nodes, layout }: { readonly nodes: readonly LocalNode[]; readonly layout: Layout },
   supervisor: Supervisor,
   io: Clock & { readonly say: (line: string) => void },
-  keyProofs: KeyProofs
+  keyProofs: LocalHost['keyProofs']
 ): FaultLab {
   const proofs = new Map<string, { readonly atMs: number; readonly token: Promise<string> }>()
   const tokenOf = ({ name, dataDirectory }: LocalNode): Promise<string | undefined> => {

@@ -1,5 +1,6 @@
 import { shorten } from '../../base/index.ts'
 import { parseObject } from '../../client/http/index.ts'
+import type { JsonObject } from '../../client/http/index.ts'
 
 /** One line of a node's log, as it is shown at the terminal. */
 export interface LogLine {
@@ -14,15 +15,8 @@ const MESSAGE_SIZE_MAX = 300
  * that is not JSON (a crash's stack, Node's own warnings) counts as an error if it looks like one.
  */
 export function readLogLine(line: string): LogLine | undefined {
-  const parsed = parseObject(line)
-  if (parsed === undefined) {
-    return /^\S*(Error|AssertionError)\b/.test(line)
-      ? { level: 'error', message: shorten(line, MESSAGE_SIZE_MAX) }
-      : undefined
-  }
-  const level = parsed['level']
+  const { level, msg, time, node, ...fields } = parseObject(line) ?? parsePlainLine(line)
   if (level !== 'warn' && level !== 'error') return undefined
-  const { msg, time, level: _level, node, ...fields } = parsed
   const text = typeof msg === 'string' ? msg : ''
   const rest = Object.entries(fields)
     .filter(([, value]) => typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean')
@@ -31,6 +25,8 @@ export function readLogLine(line: string): LogLine | undefined {
   // Further lines are indented, so that no field can pass for another node's line.
   return { level, message: shown.replaceAll('\n', '\n    ') }
 }
+
+const parsePlainLine = (msg: string): JsonObject => (/^\S*Error\b/.test(msg) ? { level: 'error', msg } : {})
 
 /** Suppresses repeats of the same text for a minute. */
 export class RepetitionFilter {

@@ -67,13 +67,9 @@ export function resultLines(result: ScrubResult): string[] {
     `${word} on ${finding.member}: ${placeText(finding)} (${oneLine(finding.reason)})`
   const having = (count: 'damagedBuckets' | 'differingBuckets'): string =>
     listText(members.filter((member) => member[count] > 0).map(({ name }) => name))
-  const counts = [
-    [repaired.length, 'repaired'],
-    [damaged.length, 'still damaged'],
-    [differing.length, 'differing'],
-    [lost.length, 'lost']
-  ] as const
-  const found = counts.filter(([count]) => count > 0).map(([count, word]) => `${count} ${word}`)
+  const found = Object.entries({ repaired, 'still damaged': damaged, differing, lost }).flatMap(([word, { length }]) =>
+    length === 0 ? [] : `${length} ${word}`
+  )
   const scrubbed = members.filter(({ error }) => error === null).length
   const of = scrubbed === members.length ? countText(scrubbed, 'member') : `${scrubbed} of ${members.length} members`
   const verdict = {

@@ -4,7 +4,7 @@ import { ClusterBinding, isObject, NodePool, parseError, parseObject } from '../
 import type { ClientCertificate, Incoming, JsonObject, Sender } from '../../client/http/index.ts'
 import { isLoopbackHost } from '../../net/sockets/index.ts'
 import type { ReadinessReport } from '../../ports/index.ts'
-import type { Member, Partition, Status } from './responses.ts'
+import type { Member, Status } from './responses.ts'
 
 const TIMEOUT_MS = 10_000
 
@@ -147,13 +147,6 @@ export class NodeClient {
     if (status !== 200 || !isObject(body) || !Array.isArray(body['members']))
       throw (status === 400 ? parseRejection(body) : undefined) ?? this.unexpectedResponse(status)
     return body['members'] as readonly Member[]
-  }
-
-  /** `GET /v1/partitions`. @throws {Error} like `call` */
-  async partitions(): Promise<readonly Partition[]> {
-    const { partitions } = await this.call('/v1/partitions')
-    if (!Array.isArray(partitions)) throw this.unexpectedResponse(200)
-    return partitions as readonly Partition[]
   }
 
   /** `GET /status`. Its fields are missing if the node responds with an error. @throws {Error} like `request` */

@@ -116,12 +116,8 @@ function resolveWithInvite(options: Options, readFile: ReadFile): StartResult {
   const taken = [...options.environment, ...options.flags]
     .map(({ key }) => key)
     .concat(options.invite === undefined ? 'storage.path' : [])
-  const defaults =
-    options.config === undefined
-      ? invitedDefaults(invite).filter(
-          ({ key }) => !taken.includes(key) && !(key === 'network.p2p_port' && taken.includes('network.listen'))
-        )
-      : []
+  if (taken.includes('network.listen')) taken.push('network.p2p_port')
+  const defaults = options.config === undefined ? invitedDefaults(invite).filter(({ key }) => !taken.includes(key)) : []
   const result = resolveOwn({ ...options, environment: [...options.environment, ...defaults] }, readFile)
   if (!result.ok) return result
   const { settings } = result
@@ -130,11 +126,8 @@ function resolveWithInvite(options: Options, readFile: ReadFile): StartResult {
   // from the stored invite, and passing the same invite again does not bring it back.
   const stored = parseInvite(storedInvite(settings.dataDirectory, readFile)?.value ?? '')
   const isRemoved = settings.secret === undefined && settings.fallback !== undefined
-  const kept = isRemoved
-    ? undefined
-    : typeof stored !== 'string' && stored.certificate.key === invite.certificate.key
-      ? stored.secret
-      : invite.secret
+  const isStored = typeof stored !== 'string' && stored.certificate.key === invite.certificate.key
+  const kept = isRemoved ? undefined : (isStored ? stored : invite).secret
   const invited = {
     invite: { ...invite, secret: kept },
     secret: settings.secret ?? kept,
@@ -228,13 +221,12 @@ function withoutFile({ node, name, environment, flags, nameOf }: Options, report
       `names a node of a configuration file, but none is read; add --config FILE, or call this node --name ${node.value}`
     )
   }
-  if (name !== undefined && !isNodeName(name.value)) {
+  const ownName = name !== undefined && isNodeName(name.value) ? toNodeName(name.value) : undefined
+  if (name !== undefined && ownName === undefined)
     report(
       originOf(name.source),
       `must be 1 to 64 letters, digits, ".", "_" or "-", beginning with a letter or digit, found ${show(name.value)}`
     )
-  }
-  const ownName = name !== undefined && isNodeName(name.value) ? toNodeName(name.value) : undefined
   const result = standaloneSettings(ownName, [...environment, ...flags], nameOf)
   if (result.ok) return result.settings
   reportAll(result.errors, report)

@@ -4,7 +4,7 @@ import { parseError, isObject, learnedUrls, parseObject, ServerEventParser } fro
 import type { Activity, Json, Overview } from '../../health/index.ts'
 import { failoverUrl } from '../requests/cluster-client.ts'
 import { readResponse, NodeClient } from '../requests/node-client.ts'
-import type { ClientCredentials } from '../requests/node-client.ts'
+import type { ClientCredentials, NodeResponse } from '../requests/node-client.ts'
 import { isHealth } from '../commands/check.ts'
 import { isPlan, isInProgress } from '../output/plan.ts'
 import type { DashboardState } from './frame.ts'
@@ -110,17 +110,13 @@ export class ClusterMonitor {
   async #readActivity(): Promise<void> {
     const node = this.#node
     const state = this.dashboard.overview?.plan?.state
-    const [activity, plan] = await Promise.all([
-      node
-        .request('/v1/activity', 'GET', SILENCE_MS_MAX)
-        .then((response) => (isActivity(response.body) ? response.body : node.errorOf(response).message), messageOf),
-      state === 'running' || state === 'cancelling'
-        ? node.request(`/v1/cluster/plan?timeout=${FIGURES_EVERY_MS}`, 'GET', SILENCE_MS_MAX).then(
-            ({ body }) => body,
-            () => undefined
-          )
-        : undefined
+    const fetch = (path: string): Promise<NodeResponse> => node.request(path, 'GET', SILENCE_MS_MAX)
+    const isScaling = state === 'running' || state === 'cancelling'
+    const [activity, planned] = await Promise.all([
+      fetch('/v1/activity').then((got) => (isActivity(got.body) ? got.body : node.errorOf(got).message), messageOf),
+      isScaling ? fetch(`/v1/cluster/plan?timeout=${FIGURES_EVERY_MS}`).catch(() => undefined) : undefined
     ])
-    if (node === this.#node) this.#update({ activity, plan: isPlan(plan) && isInProgress(plan) ? plan : undefined })
+    const plan = isPlan(planned?.body) && isInProgress(planned.body) ? planned.body : undefined
+    if (node === this.#node) this.#update({ activity, plan })
   }
 }

@@ -145,15 +145,13 @@ export class FaultLab {
 
   #execute(from: string, id: number, call: Exclude<LabCall, { readonly do: 'scenario' }>): KvErrorDetail | undefined {
     const { names } = this.#world.layout
-    if ('node' in call && call.node !== undefined && !names.includes(call.node)) {
-      return {
-        code: 'bad_request',
-        field: 'node',
-        reason: `must be one of the nodes that "gokeydb local" has started: ${names.join(', ')}`
-      }
+    const node = 'node' in call ? call.node : undefined
+    if (node !== undefined && !names.includes(node)) {
+      const reason = `must be one of the nodes that "gokeydb local" has started: ${names.join(', ')}`
+      return { code: 'bad_request', field: 'node', reason }
     }
-    if ('node' in call && call.node !== undefined && this.#stateOf(call.node) === 'by_hand')
-      return rejected(this.#world.processes.noteOf(call.node) ?? '')
+    if (node !== undefined && this.#stateOf(node) === 'by_hand')
+      return rejected(this.#world.processes.noteOf(node) ?? '')
     switch (call.do) {
       case 'fault':
         return this.#cause(call, call.node === from ? id : undefined)
@@ -189,16 +187,10 @@ export class FaultLab {
     if (error !== undefined) return rejected(error)
     const isLastRelay =
       ownId !== undefined || !this.#world.layout.names.some((name) => name !== node && this.#canRelay(name))
-    const lastsMs = forMs ?? (kind !== 'cut' && isLastRelay ? OWN_FAULT_MS : undefined)
     const atMs = this.#nowMs()
-    const fault = {
-      kind,
-      node,
-      atMs,
-      endedAtMs: null,
-      dueAtMs: lastsMs === undefined ? null : atMs + lastsMs,
-      pauseMs: null
-    }
+    const lastsMs = forMs ?? (kind !== 'cut' && isLastRelay ? OWN_FAULT_MS : undefined)
+    const dueAtMs = lastsMs === undefined ? null : atMs + lastsMs
+    const fault = { kind, node, atMs, endedAtMs: null, dueAtMs, pauseMs: null }
     const active: ActiveFault = { fault, timer: undefined, awaitedId: kind === 'cut' ? undefined : ownId }
     this.#activeFaults.set(node, active)
     this.#faults.push(fault)
@@ -271,15 +263,8 @@ export class FaultLab {
     if (state === 'finishing' || state === 'cleaning')
       return rejected('the last check is still deleting its keys; try again when all partitions take writes')
     if (state === 'running') return undefined
-    const world = {
-      nowMs,
-      after,
-      client: newClient(),
-      nodes: () => this.#nodes(),
-      onWaited: (sinceMs: number) => {
-        this.#notePause(sinceMs)
-      }
-    }
+    const onWaited = this.#notePause.bind(this)
+    const world = { nowMs, after, client: newClient(), nodes: () => this.#nodes(), onWaited }
     this.#check = new ConsistencyCheckWorkload(world, `gokeydb-lab:${randomBytes(4).toString('hex')}:`)
     return undefined
   }
