@@ -10,7 +10,7 @@ import { statusByCode } from '../response/error-status.ts'
 import { EXPECTED_TIMEOUT, expectedSeconds, mustBe, secondsToMs, timeoutToMs } from '../request/fields.ts'
 
 export { nullable, optional } from 'valibot'
-export { described, named }
+export { described }
 
 export type Schema = v.GenericSchema
 export type Fields = Readonly<Record<string, Schema>>
@@ -85,6 +85,11 @@ export const namedObject = (name: string, ...shape: Parameters<typeof object<Fie
 
 export const record = (values: Schema): Schema => v.record(v.string(), values)
 export const union = (...schemas: Schema[]): Schema => v.union(schemas)
+export const namedUnion = (name: string, ...schemas: Schema[]): Schema => named(name, union(...schemas))
+
+export const optionalField = <Given extends Schema>(
+  ...field: Parameters<typeof described<Given>>
+): v.OptionalSchema<Given, undefined> => v.optional(described(...field))
 
 /** The schema of the optional `timeout` field. A request without it gets the node's `timeoutMsDefault`. */
 export const timeout = v.optional(

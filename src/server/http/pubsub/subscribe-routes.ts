@@ -21,27 +21,25 @@ const FORM_BYTES_MAX = TOPIC_COUNT_MAX * ('&channel='.length + 3 * TOPIC_NAME_BY
 const TOPIC_COUNT = `a subscription has 1 to ${TOPIC_COUNT_MAX} channels and patterns`
 
 const names = (description: string, example: string): v.GenericSchema<Buffer[] | undefined> =>
-  s.optional(s.described(v.pipe(s.array(topicName), v.maxLength(TOPIC_COUNT_MAX, TOPIC_COUNT)), description, [example]))
+  s.optionalField(v.pipe(s.array(topicName), v.maxLength(TOPIC_COUNT_MAX, TOPIC_COUNT)), description, [example])
 
 const fields = {
   channel: names('Channels. Give at least one channel or pattern.', 'news'),
   pattern: names('Patterns of channels, with `*`, `?`, `[a-c]` and `\\` as in Redis.', 'news.*')
 }
 
-export const subscriptionDataSchema = s.named(
+export const subscriptionDataSchema = s.namedUnion(
   'SubscriptionData',
-  s.union(
-    s.object({}, 'Of `subscribed` and `gap`.'),
-    s.object(
-      {
-        pattern: s.optional(s.string('The pattern that has matched. Absent for a subscription to the channel itself.')),
-        patternEncoding: base64('pattern'),
-        ...messageFields
-      },
-      'Of an event without a name: one message.'
-    ),
-    s.object({ error: s.errorDetailSchema }, 'Of `ended`.')
-  )
+  s.object({}, 'Of `subscribed` and `gap`.'),
+  s.object(
+    {
+      pattern: s.optional(s.string('The pattern that has matched. Absent for a subscription to the channel itself.')),
+      patternEncoding: base64('pattern'),
+      ...messageFields
+    },
+    'Of an event without a name: one message.'
+  ),
+  s.object({ error: s.errorDetailSchema }, 'Of `ended`.')
 )
 
 const responses = {

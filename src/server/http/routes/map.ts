@@ -33,7 +33,7 @@ export const mapRoutes = [
     endpoint: 'GET /v1/cluster/map',
     need: 'read',
     summary: 'The cluster map, or its changes',
-    fields: { after: s.optional(s.described(epoch, 'Wait for the changes after this epoch of the map.', 0)), timeout },
+    fields: { after: s.optionalField(epoch, 'Wait for the changes after this epoch of the map.', 0), timeout },
     responses: { 200: s.union(clusterMapSchema, mapChangesSchema) },
     handle(exchange, { after, timeout: timeoutMs }) {
       if (after !== undefined) return awaitChanges(exchange, after, timeoutMs)

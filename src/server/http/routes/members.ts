@@ -78,9 +78,7 @@ export const memberRoutes: Route[] = [
     endpoint: 'POST /v1/cluster/recover',
     summary: 'Declare members permanently lost, or let partitions continue that damage has stopped',
     fields: {
-      lost: s.optional(
-        s.described(lostNames, 'Their names, separated by commas. Absent if all members run.', 'node2,node3')
-      ),
+      lost: s.optionalField(lostNames, 'Their names, separated by commas. Absent if all members run.', 'node2,node3'),
       timeout
     },
     responses: changeResponses({ lost: s.array(s.string()) }),

@@ -27,10 +27,10 @@ const pattern = s.expecting(
 )
 const prefixRule = 'One that ends with `*` stands for all keys with that prefix.'
 const permissions = {
-  admin: s.described(s.expecting(v.boolean(), 'true or false'), 'May do everything.'),
+  admin: s.boolean('May do everything.'),
   read: s.array(pattern, `The keys that may be read. ${prefixRule}`),
   write: s.array(pattern, `The keys that may be written and read. ${prefixRule}`),
-  scripts: s.described(s.expecting(v.boolean(), 'true or false'), 'May run Lua scripts on those keys.'),
+  scripts: s.boolean('May run Lua scripts on those keys.'),
   db: s.array(s.database, 'The databases in which `read` and `write` hold. By default all.')
 }
 const listedToken = {

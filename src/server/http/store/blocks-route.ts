@@ -18,24 +18,22 @@ const STEP_BYTES = 64 * 1024
 /** A block counts as at least this many bytes, for its fixed cost. */
 const BLOCK_BYTES_MIN = 1024
 
-const resultSchema = s.named(
+const resultSchema = s.namedUnion(
   'BlockResult',
-  s.union(
-    s.object({
-      revision,
-      written: s.integer(),
-      kept: s.integer('Keys that existed, and were not replaced.'),
-      expired: s.integer('Keys that were left out because they had expired.'),
-      deleted: s.integer()
-    }),
-    s.object({ lateAtMs: s.integer('The time of the partition, which is beyond the deadline. Nothing was changed.') }),
-    s.object({
-      rejected: s.string('Why a collection cannot be written. Nothing was changed.'),
-      keyIndex: s.integer('The position of its key in the block, from 0.'),
-      tooLarge: s.boolean('Whether the same keys and elements may succeed in smaller blocks.')
-    }),
-    s.object({ error: s.errorDetailSchema })
-  )
+  s.object({
+    revision,
+    written: s.integer(),
+    kept: s.integer('Keys that existed, and were not replaced.'),
+    expired: s.integer('Keys that were left out because they had expired.'),
+    deleted: s.integer()
+  }),
+  s.object({ lateAtMs: s.integer('The time of the partition, which is beyond the deadline. Nothing was changed.') }),
+  s.object({
+    rejected: s.string('Why a collection cannot be written. Nothing was changed.'),
+    keyIndex: s.integer('The position of its key in the block, from 0.'),
+    tooLarge: s.boolean('Whether the same keys and elements may succeed in smaller blocks.')
+  }),
+  s.object({ error: s.errorDetailSchema })
 )
 
 export const blocksRoutes: Route[] = [

@@ -13,21 +13,17 @@ import { consistency, deletedSchema } from './schemas.ts'
 const EXPECTED_DATABASE = `an integer from 0 to ${DATABASE_MAX}`
 
 const clearFields = {
-  prefix: s.optional(
-    s.described(
-      // `minLength` is only metadata for the OpenAPI document. `parseClearRequest` rejects an empty prefix, with advice
-      // on what to do instead.
-      v.pipe(s.bytes(), v.metadata({ minLength: 1 })),
-      'Delete the keys that begin with these bytes, page by page: this is not atomic.',
-      'gr'
-    )
+  prefix: s.optionalField(
+    // `minLength` is only metadata for the OpenAPI document. `parseClearRequest` rejects an empty prefix, with advice
+    // on what to do instead.
+    v.pipe(s.bytes(), v.metadata({ minLength: 1 })),
+    'Delete the keys that begin with these bytes, page by page: this is not atomic.',
+    'gr'
   ),
-  db: s.optional(
-    s.described(
-      s.expecting(v.union([s.database, s.picklist('all')]), EXPECTED_DATABASE),
-      'The database. `all` means every database, and needs `all=true`.',
-      7
-    )
+  db: s.optionalField(
+    s.expecting(v.union([s.database, s.picklist('all')]), EXPECTED_DATABASE),
+    'The database. `all` means every database, and needs `all=true`.',
+    7
   ),
   all: s.optional(s.boolean('Delete all keys of `db`, which must be given.', true), false),
   key: s.optional(s.bytes('Delete this key instead.', 'greeting')),

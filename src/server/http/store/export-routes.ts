@@ -48,7 +48,7 @@ export const exportRoutes = [
       cursor: s.optional(s.string('`X-Cursor` of the page before, which was read with the same other parameters.')),
       first: bucketField('Only keys from this bucket on.', 0),
       last: bucketField('Only keys up to this bucket.', BUCKET_COUNT - 1),
-      db: s.optional(s.described(s.database, 'Only keys of this database. Default: all.', 0)),
+      db: s.optionalField(s.database, 'Only keys of this database. Default: all.', 0),
       prefix: s.optional(s.bytes('Only keys that begin with these bytes.', 'gr')),
       since: s.optional(s.string('One of `bases`: only the changes since then, as in an incremental backup.'))
     },

@@ -42,9 +42,7 @@ export const dataRoutes: Route[] = [
     need: 'write',
     summary: 'Set a key of database 0',
     fields: {
-      ttl: s.optional(
-        s.described(ttl, 'Seconds until the key expires, or `keep`. Here or in the body, not in both.', 60)
-      ),
+      ttl: s.optionalField(ttl, 'Seconds until the key expires, or `keep`. Here or in the body, not in both.', 60),
       timeout
     },
     headers: writeHeaders,

@@ -76,9 +76,7 @@ const putRoute = (id: string, endpoint: Endpoint, key: s.Schema): Route => ({
   fields: {
     key,
     db,
-    ttl: s.optional(
-      s.described(ttl, 'Seconds until the key expires, or `keep`. Without it, the key does not expire.', 60)
-    ),
+    ttl: s.optionalField(ttl, 'Seconds until the key expires, or `keep`. Without it, the key does not expire.', 60),
     timeout
   },
   headers: writeHeaders,

@@ -48,7 +48,7 @@ const scanFields = {
   db,
   prefix: s.optional(s.bytes('Only keys that begin with these bytes.', 'gr')),
   match: s.optional(s.bytes("Only keys that match this glob pattern, as in Redis' `SCAN`.", 'gr*ing')),
-  type: s.optional(s.described(s.picklist(...VALUE_TYPES), 'Only keys of this type.', 'string')),
+  type: s.optionalField(s.picklist(...VALUE_TYPES), 'Only keys of this type.', 'string'),
   from: s.optional(s.bytes('The lower end of the range, included.', 'a')),
   after: s.optional(s.bytes('The lower end of the range, excluded.', 'a')),
   to: s.optional(s.bytes('The upper end of the range, excluded.', 'z')),
@@ -59,12 +59,10 @@ const scanFields = {
     'bytes'
   ),
   values: s.optional(s.boolean('Whether keys come with their values. Default true.', false), true),
-  limit: s.optional(
-    s.described(
-      s.integerBetween(1, Number.MAX_SAFE_INTEGER, EXPECTED_LIMIT),
-      `The most keys of a page (default ${LIMIT_DEFAULT}, at most ${SCAN_LIMIT_MAX}), or of a whole stream (default: all). Keys that \`match\` or \`type\` leave out count too.`,
-      1
-    )
+  limit: s.optionalField(
+    s.integerBetween(1, Number.MAX_SAFE_INTEGER, EXPECTED_LIMIT),
+    `The most keys of a page (default ${LIMIT_DEFAULT}, at most ${SCAN_LIMIT_MAX}), or of a whole stream (default: all). Keys that \`match\` or \`type\` leave out count too.`,
+    1
   ),
   cursor: s.optional(s.string('From the page before, through any node. The other parameters must stay the same.'))
 }
@@ -75,15 +73,13 @@ const pageSchema = s.namedObject('Page', {
   cursor: s.optional(s.string('Requests the next page. Absent on the last one.'))
 })
 
-const scanLineSchema = s.named(
+const scanLineSchema = s.namedUnion(
   'ScanLine',
-  s.union(
-    entrySchema,
-    s.object({ cursor: s.string() }, 'The last line, if `limit` was reached before the end.'),
-    s.object(
-      { error: s.errorDetailSchema, cursor: s.optional(s.string()) },
-      'The last line of a scan that failed. The connection is then closed mid-response.'
-    )
+  entrySchema,
+  s.object({ cursor: s.string() }, 'The last line, if `limit` was reached before the end.'),
+  s.object(
+    { error: s.errorDetailSchema, cursor: s.optional(s.string()) },
+    'The last line of a scan that failed. The connection is then closed mid-response.'
   )
 )
 

@@ -5,11 +5,9 @@ import { UNIX_TIME_MS_MIN } from '../../../base/index.ts'
 import { errorResponse, jsonResponse, s } from '../declaration/index.ts'
 
 export const base64 = (field: string): s.Schema =>
-  s.optional(
-    s.described(
-      s.picklist('base64'),
-      `Says that \`${field}\` is in base64. Responses use it for bytes that are not UTF-8.`
-    )
+  s.optionalField(
+    s.picklist('base64'),
+    `Says that \`${field}\` is in base64. Responses use it for bytes that are not UTF-8.`
   )
 export const keyInJson = { key: s.string('1 to 1024 bytes.'), keyEncoding: base64('key') }
 export const valueInJson = { value: s.string('Up to 8 MiB.'), encoding: base64('value') }
@@ -20,8 +18,9 @@ export const collectionType = s.described(
 )
 export const revision = s.integer("The counter of the key's partition at the change. It only grows.")
 export const expiresAt = s.optional(s.integer('When the key expires, as Unix time in ms.'))
-export const newExpiresAt = s.optional(
-  s.described(s.integerBetween(UNIX_TIME_MS_MIN, TIME_MS_MAX), 'When the key expires, as Unix time in ms, not seconds.')
+export const newExpiresAt = s.optionalField(
+  s.integerBetween(UNIX_TIME_MS_MIN, TIME_MS_MAX),
+  'When the key expires, as Unix time in ms, not seconds.'
 )
 export const resultLost = s.described(
   v.literal(true),
@@ -47,19 +46,17 @@ export const timingHeader = {
   )
 }
 export const idempotencyHeader = {
-  'Idempotency-Key': s.optional(
-    s.described(
-      v.pipe(v.string(), v.nonEmpty(), v.maxLength(IDEMPOTENCY_KEY_SIZE_BYTES_MAX)),
-      'For ten minutes, the same request with the same key changes nothing and gets the first response, through any node.',
-      'order-4711'
-    )
+  'Idempotency-Key': s.optionalField(
+    v.pipe(v.string(), v.nonEmpty(), v.maxLength(IDEMPOTENCY_KEY_SIZE_BYTES_MAX)),
+    'For ten minutes, the same request with the same key changes nothing and gets the first response, through any node.',
+    'order-4711'
   )
 }
 export const writeHeaders = {
   'If-Match': s.optional(
     s.string('Write only if the key is at this revision. `*`: only if it exists. `"0"`: only if it does not.', '"1"')
   ),
-  'If-None-Match': s.optional(s.described(s.picklist('*'), 'Write only if the key does not exist.', '*')),
+  'If-None-Match': s.optionalField(s.picklist('*'), 'Write only if the key does not exist.', '*'),
   ...idempotencyHeader,
   ...timingHeader
 }
@@ -77,9 +74,10 @@ export const writtenSchema = s.namedObject('Written', {
   expiresAt,
   resultLost: s.optional(resultLost)
 })
-export const deletedSchema = s.named(
+export const deletedSchema = s.namedUnion(
   'Deleted',
-  s.union(s.object({ deleted: s.boolean('Whether the key existed.'), revision }), s.object({ revision, resultLost }))
+  s.object({ deleted: s.boolean('Whether the key existed.'), revision }),
+  s.object({ revision, resultLost })
 )
 const conflictSchema = s.namedObject('Conflict', {
   error: s.errorDetailSchema,

@@ -37,18 +37,16 @@ const batchExample = {
   ]
 }
 
-const checkSchema = s.named(
+const checkSchema = s.namedUnion(
   'Check',
-  s.union(
-    s.object({ ...keyInJson, absent: s.boolean() }),
-    s.object({ ...keyInJson, present: s.boolean() }),
-    s.object({
-      ...keyInJson,
-      revision: s.integer('0 means absent.'),
-      expiresAt: s.optional(s.nullable(s.integer('The key must also still end at this time; null: never.')))
-    }),
-    s.object({ ...keyInJson, ...valueInJson })
-  )
+  s.object({ ...keyInJson, absent: s.boolean() }),
+  s.object({ ...keyInJson, present: s.boolean() }),
+  s.object({
+    ...keyInJson,
+    revision: s.integer('0 means absent.'),
+    expiresAt: s.optional(s.nullable(s.integer('The key must also still end at this time; null: never.')))
+  }),
+  s.object({ ...keyInJson, ...valueInJson })
 )
 
 const integer = s.union(
@@ -73,7 +71,7 @@ function operation(op: OperationName): s.Schema {
   )
 }
 
-const operationSchema = s.named('Operation', s.union(...OPERATION_NAMES.map(operation)))
+const operationSchema = s.namedUnion('Operation', ...OPERATION_NAMES.map(operation))
 
 /** The fields that a batch shares with a transaction of `POST /v1/transactions`. */
 const transactionFields = {
@@ -96,29 +94,25 @@ export const batchSchema = s.namedObject(
   batchExample
 )
 
-const resultSchema = s.named(
+const resultSchema = s.namedUnion(
   'Result',
-  s.union(
-    s.object({ ...valueInJson, revision, expiresAt }, 'Of `get`.'),
-    s.object({ type: collectionType, revision, expiresAt }, 'Of `get`, for a collection.'),
-    s.object({ revision, expiresAt }, 'Of `set`, `expire` and `persist`.'),
-    s.object({ value: s.string('The sum.'), expiresAt }, 'Of `add`.'),
-    s.object({ deleted: s.boolean() }, 'Of `delete`.'),
-    s.object({ missing: v.literal(true) }, '`get`, `expire` or `persist` found no key.'),
-    s.object({ revision, resultLost }, 'Only if the batch is not atomic.'),
-    s.object({ error: s.errorDetailSchema }, 'Only with status 207.')
-  )
+  s.object({ ...valueInJson, revision, expiresAt }, 'Of `get`.'),
+  s.object({ type: collectionType, revision, expiresAt }, 'Of `get`, for a collection.'),
+  s.object({ revision, expiresAt }, 'Of `set`, `expire` and `persist`.'),
+  s.object({ value: s.string('The sum.'), expiresAt }, 'Of `add`.'),
+  s.object({ deleted: s.boolean() }, 'Of `delete`.'),
+  s.object({ missing: v.literal(true) }, '`get`, `expire` or `persist` found no key.'),
+  s.object({ revision, resultLost }, 'Only if the batch is not atomic.'),
+  s.object({ error: s.errorDetailSchema }, 'Only with status 207.')
 )
 
-export const batchResponseSchema = s.named(
+export const batchResponseSchema = s.namedUnion(
   'BatchResponse',
-  s.union(
-    s.object({
-      revision: s.optional(s.described(revision, 'Absent if the batch is not atomic.')),
-      results: s.array(resultSchema)
-    }),
-    s.object({ revision, resultLost })
-  )
+  s.object({
+    revision: s.optionalField(revision, 'Absent if the batch is not atomic.'),
+    results: s.array(resultSchema)
+  }),
+  s.object({ revision, resultLost })
 )
 
 const errorReply = s.optional(s.string('Only for a Redis command: its error reply.'))
@@ -129,7 +123,7 @@ export const invalidSchema = s.namedObject('Invalid', {
   reply: errorReply
 })
 
-const argumentSchema = s.named('Argument', s.union(s.string(), s.number(), s.object({ base64: s.string() })))
+const argumentSchema = s.namedUnion('Argument', s.string(), s.number(), s.object({ base64: s.string() }))
 const commandListSchema = s.array(s.array(argumentSchema), 'Each has its name first.')
 
 export const commandsSchema = s.namedObject(
@@ -159,36 +153,27 @@ export const repliesSchema = s.namedObject('Replies', {
   )
 })
 
-const optionalInteger = (least: number, most: number, description: string): s.Schema =>
-  s.optional(s.described(s.integerBetween(least, most), description))
-
 const listedSchema = s.object({
-  slot: optionalInteger(0, SLOT_MAX, 'For a write. A slot has one unfinished write at most.'),
-  sequence: optionalInteger(
-    1,
-    Number.MAX_SAFE_INTEGER,
+  slot: s.optionalField(s.integerBetween(0, SLOT_MAX), 'For a write. A slot has one unfinished write at most.'),
+  sequence: s.optionalField(
+    s.integerBetween(1, Number.MAX_SAFE_INTEGER),
     'Higher for each new write in the slot, and the same for a retry.'
   ),
-  deadline: optionalInteger(
-    0,
-    TIME_MS_MAX,
+  deadline: s.optionalField(
+    s.integerBetween(0, TIME_MS_MAX),
     'With a slot: the Unix time in ms after which the write is not applied, at most five minutes ahead.'
   ),
   ...transactionFields,
   checks: s.optional(s.array(checkSchema, 'At most 128, unless there are `commands`.')),
-  commands: s.optional(
-    s.described(commandListSchema, 'In place of `operations`: as in `POST /v1/commands` with `rollback`.')
-  )
+  commands: s.optionalField(commandListSchema, 'In place of `operations`: as in `POST /v1/commands` with `rollback`.')
 })
 
 export const transactionsSchema = s.namedObject(
   'Transactions',
   {
-    session: s.optional(
-      s.described(
-        v.pipe(v.string(), v.regex(SESSION_PATTERN)),
-        'A random name that the client has chosen. Slots need it.'
-      )
+    session: s.optionalField(
+      v.pipe(v.string(), v.regex(SESSION_PATTERN)),
+      'A random name that the client has chosen. Slots need it.'
     ),
     transactions: v.pipe(s.array(listedSchema), v.minLength(1), v.maxLength(TRANSACTION_COUNT_MAX))
   },
@@ -203,24 +188,22 @@ export const transactionsSchema = s.namedObject(
 )
 
 const index = s.integer('The position of the transaction in the request.')
-export const lineSchema = s.named(
+export const lineSchema = s.namedUnion(
   'TransactionLine',
-  s.union(
-    s.object({ index, revision, results: s.array(resultSchema) }),
-    s.object({
-      index,
-      revision,
-      replies: s.array(v.unknown(), 'As in `POST /v1/commands`, but an integer beyond 2^53 is `{"integer":"…"}`.')
-    }),
-    s.object({ index, revision, resultLost }),
-    s.object({
-      index,
-      error: s.errorDetailSchema,
-      check: s.optional(s.integer('The index of the check that has failed.')),
-      revision: s.optional(s.integer('The revision of its key, or 0 if the key is absent.')),
-      operation: s.optional(s.integer('The index of the operation that is impossible.')),
-      timeMs: s.optional(s.integer('With `untimely`: the time of the partition, as Unix time in ms.')),
-      reply: errorReply
-    })
-  )
+  s.object({ index, revision, results: s.array(resultSchema) }),
+  s.object({
+    index,
+    revision,
+    replies: s.array(v.unknown(), 'As in `POST /v1/commands`, but an integer beyond 2^53 is `{"integer":"…"}`.')
+  }),
+  s.object({ index, revision, resultLost }),
+  s.object({
+    index,
+    error: s.errorDetailSchema,
+    check: s.optional(s.integer('The index of the check that has failed.')),
+    revision: s.optional(s.integer('The revision of its key, or 0 if the key is absent.')),
+    operation: s.optional(s.integer('The index of the operation that is impossible.')),
+    timeMs: s.optional(s.integer('With `untimely`: the time of the partition, as Unix time in ms.')),
+    reply: errorReply
+  })
 )

@@ -38,8 +38,12 @@ const RESET_KEEP_ALIVE = ': resetting\n'
 const tooManyTargets = (found: number | 'more'): string =>
   `a watch has at most ${WATCH_TARGET_COUNT_MAX} keys, prefixes and databases, found ${found}`
 
-const targets = <Item>(items: v.GenericSchema<Item>): v.GenericSchema<Item[]> =>
-  v.pipe(s.array(items), v.maxLength(WATCH_TARGET_COUNT_MAX, tooManyTargets('more')))
+const targets = <Item>(items: v.GenericSchema<Item>, description: string, example: unknown[]) =>
+  s.optionalField(
+    v.pipe(s.array(items), v.maxLength(WATCH_TARGET_COUNT_MAX, tooManyTargets('more'))),
+    description,
+    example
+  )
 
 const watchFields = {
   since: s.optional(
@@ -55,13 +59,9 @@ const watchFields = {
       true
     )
   ),
-  key: s.optional(s.described(targets(s.bytes()), 'Keys to watch.', ['greeting', 'farewell'])),
-  prefix: s.optional(
-    s.described(targets(s.bytes()), 'Prefixes to watch. Without keys and prefixes, the whole database is watched.', [
-      'gr'
-    ])
-  ),
-  db: s.optional(s.described(targets(s.database), 'The databases in which they are watched. The default is 0.', [7]))
+  key: targets(s.bytes(), 'Keys to watch.', ['greeting', 'farewell']),
+  prefix: targets(s.bytes(), 'Prefixes to watch. Without keys and prefixes, the whole database is watched.', ['gr']),
+  db: targets(s.database, 'The databases in which they are watched. The default is 0.', [7])
 }
 
 const position = s.string('Where a new watch can continue.')
@@ -85,16 +85,14 @@ const changeSchema = s.namedObject('Change', {
       'For `cleared` in database 0: the hash buckets whose keys are gone. Each partition reports its own.'
     )
   ),
-  db: s.optional(s.described(s.database, 'Absent for database 0.'))
+  db: s.optionalField(s.database, 'Absent for database 0.')
 })
 
-export const eventDataSchema = s.named(
+export const eventDataSchema = s.namedUnion(
   'EventData',
-  s.union(
-    s.object({ changes: s.array(changeSchema) }, 'Of an event without a name: one transaction.'),
-    s.object({ position }, 'Of `mark`, `reset` and `current`.'),
-    s.object({ error: s.errorDetailSchema, position: s.optional(position) }, 'Of `ended`.')
-  )
+  s.object({ changes: s.array(changeSchema) }, 'Of an event without a name: one transaction.'),
+  s.object({ position }, 'Of `mark`, `reset` and `current`.'),
+  s.object({ error: s.errorDetailSchema, position: s.optional(position) }, 'Of `ended`.')
 )
 
 const watchResponses = {
