@@ -5,33 +5,8 @@ import { type Fields, type Schema, integer } from './schemas.ts'
 
 export type JsonSchema = Readonly<Record<string, unknown>>
 
-export interface Parameter {
-  readonly name: string
-  readonly in: 'path' | 'query' | 'header'
-  readonly required?: true
-  readonly description: unknown
-  readonly schema: JsonSchema
-  readonly example: unknown
-}
-
-type Content = Readonly<
-  Record<string, { readonly schema: JsonSchema; readonly example?: unknown; readonly 'x-itemSchema'?: JsonSchema }>
->
-
-interface Response {
-  readonly description: string
-  readonly headers?: Readonly<Record<string, { readonly schema: JsonSchema }>>
-  readonly content?: Content
-}
-
-export interface Operation {
-  readonly operationId: string
-  readonly summary: string
-  readonly description: string | undefined
-  readonly parameters: readonly Parameter[]
-  readonly requestBody?: { readonly description?: string; readonly required: true; readonly content: Content }
-  readonly responses: Readonly<Record<string, Response>>
-}
+export type Operation = ReturnType<typeof buildOperation>
+export type Parameter = Operation['parameters'][number]
 
 /** Operations by path and by method in lower case. */
 export type Paths = Record<string, Record<string, Operation>>
@@ -68,7 +43,7 @@ function convertSchema(given: Schema): { schema: JsonSchema; example: unknown } 
 }
 
 /** Converts the schema of a parameter or header. OpenAPI puts its description and example next to the schema. */
-function fieldOf(given: Schema): Pick<Parameter, 'description' | 'schema' | 'example'> {
+function fieldOf(given: Schema): { description: unknown; schema: JsonSchema; example: unknown } {
   const {
     schema: { description, ...schema },
     example
@@ -76,7 +51,7 @@ function fieldOf(given: Schema): Pick<Parameter, 'description' | 'schema' | 'exa
   return { description, schema, example }
 }
 
-const buildParameters = (fields: Fields, placeOf: (name: string) => Parameter['in']): Parameter[] =>
+const buildParameters = (fields: Fields, placeOf: (name: string) => 'path' | 'query' | 'header') =>
   Object.entries(fields).map(([name, schema]) => ({
     name,
     in: placeOf(name),
@@ -84,8 +59,8 @@ const buildParameters = (fields: Fields, placeOf: (name: string) => Parameter['i
     ...fieldOf(schema)
   }))
 
-function buildResponse({ description, headers, content = {}, items = {} }: ResponseShape): Response {
-  const forms = {
+function buildResponse({ description, headers, content = {}, items = {} }: ResponseShape) {
+  const forms: Record<string, { schema: JsonSchema; 'x-itemSchema'?: JsonSchema }> = {
     ...mapValues(content, convertSchema),
     ...mapValues(items, (item) => ({ schema: { type: 'string' }, 'x-itemSchema': convertSchema(item).schema }))
   }
@@ -96,16 +71,7 @@ function buildResponse({ description, headers, content = {}, items = {} }: Respo
   }
 }
 
-const buildOperation = ({
-  id,
-  endpoint,
-  summary,
-  description,
-  fields = {},
-  headers = {},
-  body,
-  responses
-}: Route): Operation => ({
+const buildOperation = ({ id, endpoint, summary, description, fields = {}, headers = {}, body, responses }: Route) => ({
   operationId: id,
   summary,
   description,
@@ -114,7 +80,7 @@ const buildOperation = ({
     ...buildParameters(headers, () => 'header')
   ],
   ...(body && { requestBody: { ...body, required: true, content: mapValues(body.content, convertSchema) } }),
-  responses: mapValues<ResponseShape | Schema, Response>({ ...responses, default: anyError }, (response) =>
+  responses: mapValues({ ...responses, default: anyError }, (response: ResponseShape | Schema) =>
     buildResponse('kind' in response ? jsonResponse(`${summary}.`, response) : response)
   )
 })
