@@ -1,6 +1,6 @@
 import { type Caller, ANONYMOUS, type ClientUsage } from '../access/index.ts'
 import { AssertionError, type KvErrorDetail, overloaded, parseBoolean } from '../../base/index.ts'
-import type { NodeApi, RequestTrace } from '../../ports/index.ts'
+import type { NodeApi, RequestTrace, Failed } from '../../ports/index.ts'
 import type { Connection } from './connection/connections.ts'
 import { errorText, statusByCode } from './response/error-status.ts'
 import { LARGE_RESPONSE_BYTES_MIN, type LargeResponse, awaitLargeResponse } from './response/large-response.ts'
@@ -296,6 +296,16 @@ export abstract class BaseExchange implements OrderedRequest, ArrivingRequest, C
         give(given)
       })
     }
+  }
+
+  /** Like `awaitResponse`, but sends a failure to the client as it is, so that `give` gets only the other results. */
+  awaitSuccess<Given extends { readonly kind: string }>(
+    give: (given: Exclude<Given, Failed>) => void
+  ): (given: Given) => void {
+    return (given: Given | Failed) =>
+      this.run(() =>
+        given.kind === 'failed' ? this.fail((given as Failed).detail) : give(given as Exclude<Given, Failed>)
+      )
   }
 
   /** Calls `cleanUp` once the request has its response or was abandoned, or now if that is already so. */

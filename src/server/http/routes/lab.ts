@@ -1,6 +1,6 @@
 /** The routes of the fault lab, which a node relays to `gokeydb local` (`src/tools/lab/DESIGN.md`). */
 import { FAULT_KINDS, type LabStatus, labSchema, labStatusSchema } from '../../../ports/reports/index.ts'
-import type { LabResponse, LabCall } from '../../../tools/lab/index.ts'
+import type { LabCall } from '../../../tools/lab/index.ts'
 import { type Endpoint, type Route, changeRoute, errorResponse, jsonResponse, route, s } from '../declaration/index.ts'
 import type { Exchange } from '../exchange.ts'
 import { readJsonHeaders, uncachedHeaders } from '../response/reply.ts'
@@ -34,14 +34,10 @@ export const labRoutes = [
     summary: 'The fault lab of "gokeydb local"',
     responses: { 200: jsonResponse('The lab, or why this client has none.', labStatusSchema) },
     handle(exchange) {
-      const reason =
-        exchange.shared.options.lab?.isAvailable !== true
-          ? 'not_local'
-          : exchange.principal.isAdmin
-            ? undefined
-            : 'needs_admin'
-      if (reason === undefined) relay(exchange, { do: 'report' })
-      else exchange.succeed(JSON.stringify({ available: false, reason } satisfies LabStatus), readJsonHeaders)
+      const hasLab = exchange.shared.options.lab?.isAvailable === true
+      if (hasLab && exchange.principal.isAdmin) return relay(exchange, { do: 'report' })
+      const status: LabStatus = { available: false, reason: hasLab ? 'needs_admin' : 'not_local' }
+      exchange.succeedJson(JSON.stringify(status))
     }
   }),
   changeRoute({
@@ -110,9 +106,8 @@ function relay(exchange: Exchange, call: LabCall): void {
     })
   lab.call(
     call,
-    exchange.awaitResponse((response: LabResponse) => {
-      if (response.kind === 'failed') exchange.fail(response.detail)
-      else if (response.kind === 'scenario') exchange.succeed(response.yaml, scenarioHeaders)
+    exchange.awaitSuccess((response) => {
+      if (response.kind === 'scenario') exchange.succeed(response.yaml, scenarioHeaders)
       else exchange.succeed(JSON.stringify(response.report), readJsonHeaders)
     })
   )

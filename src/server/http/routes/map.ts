@@ -58,10 +58,9 @@ const respondJson = memoize((response: Exclude<MapResponse, { readonly kind: 'fa
  * no longer has the changes, `changes` is null and `map` is the whole map; otherwise `map` is null.
  */
 function awaitChanges(exchange: Exchange, after: number, timeoutMs: number): void {
-  const sendResponse = exchange.awaitResponse((response: MapResponse) => {
-    if (response.kind === 'failed') exchange.fail(response.detail)
-    else exchange.succeed(respondJson(response), readJsonHeaders)
-  })
+  const sendResponse = exchange.awaitSuccess<MapResponse>((found) =>
+    exchange.succeed(respondJson(found), readJsonHeaders)
+  )
   const watch = (forMs: number): (() => void) => exchange.api.watchMap({ after, timeoutMs: forMs }, sendResponse)
   if (!exchange.shared.longLived.enter(exchange, () => {})) return // a stopping node ends the wait itself
   let cancel = watch(timeoutMs)

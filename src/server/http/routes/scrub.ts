@@ -51,10 +51,9 @@ export const scrubRoutes = [
     handle(exchange, { run }) {
       exchange.api.scrub(
         run,
-        exchange.awaitResponse((response) => {
-          if (response.kind === 'failed') exchange.fail(response.detail)
-          else exchange.succeedJson(toJson({ run: response.run, members: response.members.map(formatMember) }))
-        })
+        exchange.awaitSuccess((response) =>
+          exchange.succeedJson(toJson({ run: response.run, members: response.members.map(formatMember) }))
+        )
       )
     }
   })

@@ -65,8 +65,7 @@ export const databaseRoutes = [
       exchange.runInOrder(() => {
         exchange.api.keyspace(
           { timeoutMs },
-          exchange.awaitResponse((response) => {
-            if (response.kind === 'failed') return exchange.fail(response.detail)
+          exchange.awaitSuccess((response) => {
             const databases = response.databases.map(({ database, keyCount }) => ({ db: database, keys: keyCount }))
             exchange.succeedJson(JSON.stringify({ databases }))
           })
@@ -91,10 +90,9 @@ export const databaseRoutes = [
         exchange.api.store.count(
           database,
           { timeoutMs, consistency },
-          exchange.awaitResponse((response) => {
-            if (response.kind === 'failed') exchange.fail(response.detail)
-            else exchange.succeedJson(`{"db":${database},"keys":${response.keyCount},"bytes":${response.sizeBytes}}`)
-          })
+          exchange.awaitSuccess((response) =>
+            exchange.succeedJson(`{"db":${database},"keys":${response.keyCount},"bytes":${response.sizeBytes}}`)
+          )
         )
       })
     }
@@ -113,10 +111,7 @@ function clear(exchange: Exchange, input: Input<typeof clearFields>): void {
     exchange.api.store.clear(
       request,
       { timeoutMs: input.timeout },
-      exchange.awaitResponse((response) => {
-        if (response.kind === 'failed') exchange.fail(response.detail)
-        else exchange.succeedJson(`{"deleted":${response.keyCount}}`)
-      })
+      exchange.awaitSuccess((response) => exchange.succeedJson(`{"deleted":${response.keyCount}}`))
     )
   })
 }

@@ -1,7 +1,7 @@
 /** `/v1/exports`: how `gokeydb backup` reads a partition at one point of its log (`docs/how-to/backup.md`). */
 import { BUCKET_COUNT, toBucket } from '../../../base/index.ts'
 import { RESTORED_REVISION_MAX } from '../../../../protocols/kv/index.ts'
-import type { ExportRequest, ExportResponse, HeldResponse } from '../../../ports/index.ts'
+import type { ExportRequest, HeldResponse } from '../../../ports/index.ts'
 import { errorResponse, jsonResponse, route, s, timeout } from '../declaration/index.ts'
 import type { Exchange } from '../exchange.ts'
 import { savedToken } from '../routes/tokens.ts'
@@ -64,17 +64,10 @@ export const exportRoutes = [
       410: gone
     },
     handle(exchange, { id, cursor, first, last, db: database, prefix = Buffer.alloc(0), since, timeout: timeoutMs }) {
-      const part = {
-        buckets: { first: toBucket(first), last: toBucket(last) },
-        database,
-        prefix,
-        ...(since !== undefined && { since })
-      }
-      requestExport(
-        exchange,
-        { step: 'read', id, cursor: cursor === undefined ? undefined : Buffer.from(cursor, 'base64url'), ...part },
-        timeoutMs
-      )
+      const buckets = { first: toBucket(first), last: toBucket(last) }
+      const from = cursor === undefined ? undefined : Buffer.from(cursor, 'base64url')
+      const part = { buckets, database, prefix, ...(since !== undefined && { since }) }
+      requestExport(exchange, { step: 'read', id, cursor: from, ...part }, timeoutMs)
     }
   }),
   route({
@@ -146,8 +139,7 @@ function requestExport(exchange: Exchange, request: ExportRequest, timeoutMs: nu
     exchange.api.store.export(
       request,
       { timeoutMs },
-      exchange.awaitResponse((response: ExportResponse) => {
-        if (response.kind === 'failed') return exchange.fail(response.detail)
+      exchange.awaitSuccess((response) => {
         if (request.step === 'skip-revisions' && response.kind !== 'page')
           return exchange.fail({
             code: 'change_rejected',

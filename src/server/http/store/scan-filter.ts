@@ -41,10 +41,9 @@ export function parseScanFilter(input: {
 export function filterKeys(
   exchange: Exchange,
   keys: readonly ScannedKey[],
-  filter: ScanFilter | undefined,
+  filter: ScanFilter,
   use: (found: readonly ScannedKey[]) => void
 ): void {
-  if (filter === undefined) return use(keys)
   const { client, connection, shared } = exchange
   const { slice } = shared.gate.limits
   let heldBytes = 0

@@ -15,7 +15,7 @@ import type { Exchange } from '../exchange.ts'
 import { badValue } from '../request/fields.ts'
 import { RequestError, badRequest, quote } from '../request/request-error.ts'
 import { lineHeaders, NDJSON, responsesOverloaded, readJsonHeaders } from '../response/reply.ts'
-import { ResponseStream, SharedChunk, type StreamOwner } from '../response/response-stream.ts'
+import { ResponseStream, SharedChunk } from '../response/response-stream.ts'
 import { keyLines, keyPage } from './scan-json.ts'
 import { unlessOneKey } from './key-routes.ts'
 import { type ScanFilter, filterKeys, parseScanFilter } from './scan-filter.ts'
@@ -114,14 +114,10 @@ function scan(exchange: Exchange, input: Input<typeof scanFields>): void {
   if (request instanceof RequestError) return exchange.fail(request.detail)
   const options = { timeoutMs: input.timeout, consistency: input.consistency }
   exchange.runInOrder(() => {
-    if (isStream) new ScanStream(exchange, request, filter, options).start()
+    if (isStream) streamScan(exchange, request, filter, options)
     else
-      exchange.api.store.scan(
-        request,
-        options,
-        exchange.awaitResponse((response) => {
-          respondWithPage(exchange, response, filter)
-        })
+      readPage(exchange, request, filter, options, (page, found) =>
+        exchange.succeed(keyPage(found, page.cursor, filter && page.keys.length), readJsonHeaders)
       )
   })
 }
@@ -164,90 +160,73 @@ function boundOf(included: Buffer | undefined, excluded: Buffer | undefined): Ke
   return key === undefined || key.length === 0 ? undefined : { key, isIncluded: included !== undefined }
 }
 
-function respondWithPage(exchange: Exchange, response: ScanResponse, filter: ScanFilter | undefined): void {
-  if (response.kind === 'failed') return exchange.fail(response.detail)
-  const { keys, cursor } = response
-  if (filter === undefined) return exchange.succeed(keyPage(keys, cursor), readJsonHeaders)
-  filterKeys(exchange, keys, filter, (found) => {
-    exchange.succeed(keyPage(found, cursor, keys.length), readJsonHeaders)
+/** Reads one page, and passes it to `use` with those of its keys that pass the filter, unless the request ends first. */
+function readPage(
+  exchange: Exchange,
+  request: ScanRequest,
+  filter: ScanFilter | undefined,
+  options: StoreOptions,
+  use: (page: Extract<ScanResponse, { kind: 'page' }>, found: readonly ScannedKey[]) => void
+): void {
+  const onPage = exchange.awaitSuccess<ScanResponse>((page) => {
+    if (exchange.settled) return
+    if (filter === undefined) use(page, page.keys)
+    else filterKeys(exchange, page.keys, filter, (found) => use(page, found))
   })
+  exchange.api.store.scan(request, options, onPage)
 }
 
 /**
  * Streams a complete scan as one response, with a line for each key. The next page is read only when the client has
  * taken the one before.
  */
-class ScanStream implements StreamOwner {
-  readonly #exchange: Exchange
-  readonly #request: ScanRequest
-  readonly #filter: ScanFilter | undefined
-  readonly #options: StoreOptions
-  /**
-   * The response stream, created when the first page of keys arrives. Until then, a failure is sent as an ordinary
-   * error response.
-   */
-  #stream: ResponseStream | undefined
+function streamScan(
+  exchange: Exchange,
+  request: ScanRequest,
+  filter: ScanFilter | undefined,
+  options: StoreOptions
+): void {
+  // Sorted scans of database 0 use the largest pages, because each page queries all partitions.
+  const pageLimit = request.database === 0 && request.order === 'bytes' ? SCAN_LIMIT_MAX : LIMIT_DEFAULT
+  /** Created when the first page arrives. Until then, a failure is sent as an ordinary error response. */
+  let stream: ResponseStream | undefined
   /** The cursor from which the scan continues after the keys written so far. */
-  #cursor: string | undefined
-  #leftCount: number
+  let cursor = request.cursor
+  let leftCount = request.limit
 
-  constructor(exchange: Exchange, request: ScanRequest, filter: ScanFilter | undefined, options: StoreOptions) {
-    this.#exchange = exchange
-    this.#request = request
-    this.#filter = filter
-    this.#options = options
-    this.#cursor = request.cursor
-    this.#leftCount = request.limit
+  function end(lastLine: object, how: 'complete' | 'broken'): void {
+    stream?.writeText(Buffer.from(`${JSON.stringify(lastLine)}\n`).toString('latin1'))
+    stream?.end(how)
   }
 
-  start(): void {
-    // The stop callback is empty, so that a stopping server lets the scan continue until the end of its grace period.
-    if (!this.#exchange.shared.longLived.enter(this.#exchange, () => {})) return
-    this.#exchange.abandonOnDisconnect()
-    this.onDrain()
+  function onFail(detail: KvErrorDetail): void {
+    const next = detail.code === 'value_lost' ? detail.cursor : undefined
+    end({ error: errorObject(detail), cursor: next ?? cursor }, 'broken')
   }
 
-  onDrain(): void {
-    const exchange = this.#exchange
+  function readNext(): void {
     if (exchange.settled) return
-    // Sorted scans of database 0 use the largest pages, because each page queries all partitions.
-    const pageLimit = this.#request.database === 0 && this.#request.order === 'bytes' ? SCAN_LIMIT_MAX : LIMIT_DEFAULT
-    const request = { ...this.#request, limit: Math.min(this.#leftCount, pageLimit), cursor: this.#cursor }
-    exchange.api.store.scan(
-      request,
-      this.#options,
-      exchange.awaitResponse((response) => {
-        if (exchange.settled) return
-        if (response.kind === 'failed') return exchange.fail(response.detail)
-        filterKeys(exchange, response.keys, this.#filter, (found) => this.#onPage(response, found))
-      })
+    readPage(
+      exchange,
+      { ...request, limit: Math.min(leftCount, pageLimit), cursor },
+      filter,
+      options,
+      (page, found) => {
+        stream ??= new ResponseStream(exchange, lineHeaders, { onDrain: readNext, onFail })
+        if (found.length > 0 && !stream.write(new SharedChunk(keyLines(found))))
+          return exchange.fail(responsesOverloaded)
+        cursor = page.cursor
+        leftCount -= page.keys.length
+        if (cursor === undefined) stream.end('complete')
+        else if (leftCount <= 0) end({ cursor }, 'complete')
+        // The node may call back synchronously, so without `setImmediate` a long scan could hold up the event loop.
+        else if (stream.hasCapacity()) setImmediate(() => exchange.run(readNext))
+      }
     )
   }
 
-  onFail(detail: KvErrorDetail): void {
-    const cursor = (detail.code === 'value_lost' ? detail.cursor : undefined) ?? this.#cursor
-    this.#end({ error: errorObject(detail), cursor }, 'broken')
-  }
-
-  #onPage(response: ScanResponse & { readonly kind: 'page' }, found: readonly ScannedKey[]): void {
-    const exchange = this.#exchange
-    const stream = (this.#stream ??= new ResponseStream(exchange, lineHeaders, this))
-    if (found.length > 0 && !stream.write(new SharedChunk(keyLines(found)))) return exchange.fail(responsesOverloaded)
-    this.#cursor = response.cursor
-    this.#leftCount -= response.keys.length
-    if (response.cursor === undefined) stream.end('complete')
-    else if (this.#leftCount <= 0) this.#end({ cursor: response.cursor }, 'complete')
-    // The node may call back synchronously, so without `setImmediate` a long scan could hold up the event loop.
-    else if (stream.hasCapacity())
-      setImmediate(
-        exchange.awaitResponse<void>(() => {
-          this.onDrain()
-        })
-      )
-  }
-
-  #end(lastLine: object, how: 'complete' | 'broken'): void {
-    this.#stream?.writeText(Buffer.from(`${JSON.stringify(lastLine)}\n`).toString('latin1'))
-    this.#stream?.end(how)
-  }
+  // The stop callback is empty, so that a stopping server lets the scan continue until the end of its grace period.
+  if (!exchange.shared.longLived.enter(exchange, () => {})) return
+  exchange.abandonOnDisconnect()
+  readNext()
 }
