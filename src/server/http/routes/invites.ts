@@ -61,9 +61,7 @@ export const inviteRoutes = [
       ),
       409: errorResponse('There are too many invites.')
     },
-    handle(exchange, { ttl: ttlMs, timeout: timeoutMs }) {
-      createInvite(exchange, ttlMs, timeoutMs)
-    }
+    handle: createInvite
   }),
   changeRoute({
     id: 'cancelInvites',
@@ -97,29 +95,23 @@ export const inviteRoutes = [
   })
 ]
 
-function createInvite(exchange: Exchange, ttlMs: number, timeoutMs: number): void {
+function createInvite(exchange: Exchange, { ttl: ttlMs, timeout: timeoutMs }: Record<'ttl' | 'timeout', number>): void {
   const { api } = exchange
   const { newInvite } = exchange.shared.options
   if (newInvite === undefined) return exchange.fail({ code: 'not_implemented', feature: 'an invite from this server' })
   const { key, text } = newInvite()
   const createdAtMs = timeMsOf(exchange)
   const expiresAtMs = createdAtMs + ttlMs
-  api.changeAdmission(
-    { kind: 'add-invite', key, expiresAtMs, createdAtMs },
-    { timeoutMs },
-    exchange.awaitResponse((failure: KvErrorDetail | undefined) => {
-      const invite =
-        failure === undefined && api.accessList()?.admission?.invites.some((each) => each.key === key) === true
-          ? text(expiresAtMs)
-          : undefined
-      if (invite === undefined)
-        exchange.fail(
-          failure ?? {
-            code: 'change_unknown',
-            reason: 'this node has not learned of the invite in time; request another'
-          }
-        )
-      else exchange.succeed(toJson({ invite, key, expiresAt: expiresAtMs }), readJsonHeaders, [], 201)
-    })
-  )
+  const respond = exchange.awaitResponse((failure: KvErrorDetail | undefined) => {
+    if (failure !== undefined) return exchange.fail(failure)
+    const isKnown = api.accessList()?.admission?.invites.some((each) => each.key === key) === true
+    const invite = isKnown ? text(expiresAtMs) : undefined
+    if (invite === undefined)
+      return exchange.fail({
+        code: 'change_unknown',
+        reason: 'this node has not learned of the invite in time; request another'
+      })
+    exchange.succeed(toJson({ invite, key, expiresAt: expiresAtMs }), readJsonHeaders, [], 201)
+  })
+  api.changeAdmission({ kind: 'add-invite', key, expiresAtMs, createdAtMs }, { timeoutMs }, respond)
 }

@@ -6,6 +6,7 @@ import type { Exchange, ReportBody } from '../exchange.ts'
 import { quote } from '../request/request-error.ts'
 import { reportsOverloaded } from '../response/reply.ts'
 import { jsonBytes } from '../response/to-json.ts'
+import type { PlanResponse } from '../../../ports/index.ts'
 
 const describeWrongCount = ({ input }: { readonly input: unknown }): string =>
   input === undefined
@@ -59,10 +60,9 @@ export const planRoutes = [
     fields: { partitions: s.optional(partitionCount), timeout },
     responses: { 200: planSchema },
     handle(exchange, { partitions, timeout: timeoutMs }) {
-      queryCoordinator(exchange, `plan ${partitions} ${timeoutMs}`, (done) => {
-        exchange.api.plan({ partitions, timeoutMs }, (response) => {
-          done(() => (response.kind === 'failed' ? response.detail : jsonBytes(response.plan)))
-        })
+      queryCoordinator(exchange, `plan ${partitions} ${timeoutMs}`, async () => {
+        const found = await new Promise<PlanResponse>((done) => exchange.api.plan({ partitions, timeoutMs }, done))
+        return found.kind === 'failed' ? found.detail : jsonBytes(found.plan)
       })
     }
   })
@@ -72,18 +72,10 @@ export const planRoutes = [
  * Responds with a report from the coordinator. Concurrent requests share one RPC only if they come from the same
  * client, whose budget it is charged to. The coordinator still computes the report only once for all clients.
  */
-export function queryCoordinator(
-  exchange: Exchange,
-  reportKey: string,
-  send: (done: (write: () => ReportBody) => void) => void
-): void {
+export function queryCoordinator(exchange: Exchange, reportKey: string, query: () => Promise<ReportBody>): void {
   const { client } = exchange
   const { coordinatorRpcs } = exchange.shared.gate.limits
-  exchange.report(`${reportKey} for ${client.name}`, async () => {
-    if (!coordinatorRpcs.take(client, 1)) return reportsOverloaded
-    const write = await new Promise(send).finally(() => {
-      coordinatorRpcs.release(client, 1)
-    })
-    return write()
-  })
+  exchange.report(`${reportKey} for ${client.name}`, () =>
+    coordinatorRpcs.take(client, 1) ? query().finally(() => coordinatorRpcs.release(client, 1)) : reportsOverloaded
+  )
 }

@@ -54,19 +54,14 @@ export function respondWithReadiness(exchange: Exchange, query: string): void {
     exchange.principal === ANONYMOUS
       ? all.map(({ name, ok }) => ({ name, ok, detail: 'the details need a token' }))
       : all
-  const verbose = hasQueryFlag(query, 'verbose')
-  if (ready) {
-    exchange.succeedJson(toJson(verbose ? { ready, checks } : { ready }))
-    return
-  }
+  const listed = hasQueryFlag(query, 'verbose') && { checks }
+  if (ready) return exchange.succeedJson(toJson({ ready, ...listed }))
   const reason = checks
     .filter((check) => !check.ok)
     .map((check) => `${check.name}: ${check.detail}`)
     .join('; ')
   const detail: KvErrorDetail = { code: 'not_ready', reason: reason === '' ? 'it says so without a reason' : reason }
-  exchange.fail(detail, {
-    text: toJson(verbose ? { error: errorObject(detail), checks } : { error: errorObject(detail) })
-  })
+  exchange.fail(detail, { text: toJson({ error: errorObject(detail), ...listed }) })
 }
 
 function withCaughtUp({ ready, checks, behindCount }: ReadinessReport): Omit<ReadinessReport, 'behindCount'> {

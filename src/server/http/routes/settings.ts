@@ -13,10 +13,9 @@ export const settingsRoutes = [
     fields: { timeout },
     responses: { 200: settingsSchema },
     handle(exchange, { timeout: timeoutMs }) {
-      queryCoordinator(exchange, `settings ${timeoutMs}`, (done) => {
-        exchange.api.settings({ timeoutMs }, (report) => {
-          done(() => (report === undefined ? withoutCluster : jsonBytes(report)))
-        })
+      queryCoordinator(exchange, `settings ${timeoutMs}`, async () => {
+        const report = await new Promise<object | undefined>((done) => exchange.api.settings({ timeoutMs }, done))
+        return report === undefined ? withoutCluster : jsonBytes(report)
       })
     }
   })

@@ -10,6 +10,7 @@ import type { Exchange } from '../exchange.ts'
 import { quote } from '../request/request-error.ts'
 import { readJsonHeaders, withoutCluster } from '../response/reply.ts'
 import { toJson } from '../response/to-json.ts'
+import type { TokenChange } from '../../../ports/index.ts'
 
 /** The longest lifetime of a token: a hundred years. */
 const TTL_MS_MAX = 36_500 * 86_400_000
@@ -149,9 +150,7 @@ export const tokenRoutes = [
       ),
       409: errorResponse('The name is taken.')
     },
-    handle(exchange, { timeout: timeoutMs }, requested) {
-      createToken(exchange, requested, timeoutMs)
-    }
+    handle: createToken
   }),
   route({
     id: 'restoreTokens',
@@ -178,9 +177,7 @@ export const tokenRoutes = [
       const tokens = missing.filter(({ name }) => !isSkipped(name)) as MapToken[]
       const skipped = missing.map(({ name }) => name).filter(isSkipped)
       exchange.act = `restore the tokens ${tokens.map(({ name }) => quote(name)).join(', ')}`
-      exchange.runChangeInOrder(() => {
-        exchange.api.changeTokens({ kind: 'restore', tokens }, { timeoutMs }, respondToChange(exchange, { skipped }))
-      })
+      changeTokens(exchange, { kind: 'restore', tokens }, timeoutMs, respondToChange(exchange, { skipped }))
     }
   }),
   route({
@@ -199,13 +196,7 @@ export const tokenRoutes = [
     },
     handle(exchange, { name, timeout: timeoutMs }) {
       exchange.act = `revoke the token ${quote(name)}`
-      exchange.runChangeInOrder(() => {
-        exchange.api.changeTokens(
-          { kind: 'revoke', name },
-          { timeoutMs },
-          respondToChange(exchange, { name, revoked: true })
-        )
-      })
+      changeTokens(exchange, { kind: 'revoke', name }, timeoutMs, respondToChange(exchange, { name, revoked: true }))
     }
   })
 ]
@@ -229,7 +220,16 @@ const formatToken = (token: MapToken, nowMs: number): object => ({
 /** The cluster's time, as Unix time in ms. */
 export const timeMsOf = ({ shared }: Exchange): number => Math.round(shared.options.timeMs?.() ?? 0)
 
-function createToken(exchange: Exchange, requested: Input<typeof newToken>, timeoutMs: number): void {
+function changeTokens(
+  exchange: Exchange,
+  change: TokenChange,
+  timeoutMs: number,
+  respond: (failure: KvErrorDetail | undefined) => void
+): void {
+  exchange.runChangeInOrder(() => exchange.api.changeTokens(change, { timeoutMs }, respond))
+}
+
+function createToken(exchange: Exchange, query: { readonly timeout: number }, requested: Input<typeof newToken>): void {
   const { name, admin: isAdmin = false, read = [], write = [], db: databases = [], ttl: ttlMs } = requested
   const { secret, hash } = newSecret()
   const createdAtMs = timeMsOf(exchange)
@@ -246,20 +246,12 @@ function createToken(exchange: Exchange, requested: Input<typeof newToken>, time
     ...(requested.scripts === true && { mayRunScripts: true })
   }
   exchange.act = `create the token ${quote(token.name)} ${JSON.stringify({ ...permissionsOf(token), ttlMs })}`
-  exchange.runChangeInOrder(() => {
-    exchange.api.changeTokens(
-      { kind: 'add', token },
-      { timeoutMs },
-      exchange.awaitResponse((failure: KvErrorDetail | undefined) => {
-        if (failure === undefined)
-          exchange.succeed(toJson({ token: secret, ...formatToken(token, createdAtMs) }), readJsonHeaders, [], 201)
-        else if (failure.code !== 'change_unknown') exchange.fail(failure)
-        else
-          exchange.fail({
-            ...failure,
-            reason: `${failure.reason}; if the token appears in the list, its secret was never returned, so revoke it`
-          })
-      })
-    )
+  const respond = exchange.awaitResponse((failure: KvErrorDetail | undefined) => {
+    const advice = 'if the token appears in the list, its secret was never returned, so revoke it'
+    if (failure === undefined)
+      exchange.succeed(toJson({ token: secret, ...formatToken(token, createdAtMs) }), readJsonHeaders, [], 201)
+    else if (failure.code === 'change_unknown') exchange.fail({ ...failure, reason: `${failure.reason}; ${advice}` })
+    else exchange.fail(failure)
   })
+  changeTokens(exchange, { kind: 'add', token }, query.timeout, respond)
 }
