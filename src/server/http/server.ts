@@ -104,7 +104,7 @@ export class HttpServer {
         SUBSCRIPTIONS_PER_CONNECTION * options.connectionsMax
       ),
       watchStreams: new Map(),
-      overviews: new OverviewFeed(api, () => options.tls?.report(), log),
+      overviews: new OverviewFeed({ api, certificate: () => options.tls?.report(), log }),
       middleware: new MiddlewareChain([
         ...middleware,
         new ClusterGuard(api, options.timeMs),

@@ -57,17 +57,22 @@ export interface OverviewSnapshot {
  */
 export type OverviewReader = (snapshot: OverviewSnapshot | undefined, isSettled: boolean) => void
 
+interface OverviewSources {
+  readonly api: NodeApi
+  readonly certificate: () => Facts['certificate']
+  readonly log: Logger
+}
+
 /**
  * Computes the cluster's health overview once for all subscribed readers, and does nothing while there is no reader
  * (`src/health/DESIGN.md`).
  */
 export class OverviewFeed {
-  readonly #observe: (publish: OverviewReader) => ClusterObserver
-  readonly #readers = new Set<OverviewReader>()
+  readonly #sources: OverviewSources
   #observer: ClusterObserver | undefined
 
-  constructor(api: NodeApi, certificate: () => Facts['certificate'], log: Logger) {
-    this.#observe = (publish) => new ClusterObserver(api, certificate, log, publish)
+  constructor(sources: OverviewSources) {
+    this.#sources = sources
   }
 
   /** The last survey, with the figures that change constantly. Empty without a reader. */
@@ -81,15 +86,12 @@ export class OverviewFeed {
    * @returns a function that ends the subscription
    */
   subscribe(reader: OverviewReader): () => void {
-    this.#readers.add(reader)
-    this.#observer ??= this.#observe((snapshot, isSettled) => {
-      for (const each of this.#readers) each(snapshot, isSettled)
-    })
-    this.#observer.evaluateSoon()
+    const observer = (this.#observer ??= new ClusterObserver(this.#sources))
+    observer.readers.add(reader)
+    observer.evaluateAtMs = 0
     return () => {
-      this.#readers.delete(reader)
-      if (this.#readers.size > 0) return
-      this.#observer?.stop()
+      if (!observer.readers.delete(reader) || observer.readers.size > 0) return
+      clearTimeout(observer.timer)
       this.#observer = undefined
     }
   }
@@ -124,10 +126,11 @@ class PeerPoller {
 /** Collects the cluster's state and evaluates its health, for as long as any client is subscribed to the overview. */
 class ClusterObserver {
   members: readonly SurveyedMember[] = []
-  readonly #api: NodeApi
-  readonly #certificate: () => Facts['certificate']
-  readonly #log: Logger
-  readonly #publish: OverviewReader
+  /** The observer ends with its last reader. */
+  readonly readers = new Set<OverviewReader>()
+  evaluateAtMs = 0
+  timer = setTimeout(() => this.#poll(), 0).unref()
+  readonly #sources: OverviewSources
   readonly #elections = new ElectionTracker()
   readonly #survey = new PeerPoller()
   readonly #plan = new PeerPoller()
@@ -153,53 +156,35 @@ class ClusterObserver {
    */
   #factsJson = ''
   #snapshot: OverviewSnapshot | undefined
-  #evaluateAtMs = 0
-  #timer: NodeJS.Timeout | undefined
-  #isStopped = false
 
-  constructor(api: NodeApi, certificate: () => Facts['certificate'], log: Logger, publish: OverviewReader) {
-    this.#api = api
-    this.#certificate = certificate
-    this.#log = log
-    this.#publish = publish
-    this.#schedulePoll(0)
+  constructor(sources: OverviewSources) {
+    this.#sources = sources
   }
 
-  evaluateSoon(): void {
-    this.#evaluateAtMs = 0
-  }
-
-  stop(): void {
-    this.#isStopped = true
-    clearTimeout(this.#timer)
+  #publish(snapshot: OverviewSnapshot | undefined, isSettled: boolean): void {
+    for (const reader of this.readers) reader(snapshot, isSettled)
   }
 
   #schedulePoll(delayMs: number): void {
-    clearTimeout(this.#timer)
-    if (!this.#isStopped)
-      this.#timer = setTimeout(() => {
-        this.#poll()
-      }, delayMs).unref()
+    clearTimeout(this.timer)
+    if (this.readers.size > 0) this.timer = setTimeout(() => this.#poll(), delayMs).unref()
   }
 
   #poll(): void {
     const beganMs = performance.now()
     try {
-      const state = this.#api.clusterState()
+      const state = this.#sources.api.clusterState()
       const partitionCount = state?.partitions.length ?? 0
-      if (state !== this.#state || beganMs >= this.#evaluateAtMs) {
+      if (state !== this.#state || beganMs >= this.evaluateAtMs) {
         this.#evaluate(state, beganMs)
-        this.#evaluateAtMs =
-          beganMs +
-          (this.#isElecting
-            ? ELECTION_CHECK_MS
-            : Math.max(EVALUATE_EVERY_MS, EVALUATE_MS_PER_PARTITION * partitionCount))
+        const everyMs = Math.max(EVALUATE_EVERY_MS, EVALUATE_MS_PER_PARTITION * partitionCount)
+        this.evaluateAtMs = beganMs + (this.#isElecting ? ELECTION_CHECK_MS : everyMs)
       }
       this.#schedulePoll(this.#isFailover ? FAILOVER_EVERY_MS : POLL_MS + POLL_MS_PER_PARTITION * partitionCount)
       this.#pollPeers(state)
     } catch (error) {
       // Only log the error: a bug in computing the overview must not stop a node that is serving keys.
-      this.#log.error('the overview cannot be computed', { error: stackOf(error) })
+      this.#sources.log.error('the overview cannot be computed', { error: stackOf(error) })
       this.#schedulePoll(EVALUATE_EVERY_MS)
       this.#publish(undefined, true)
     }
@@ -214,26 +199,24 @@ class ClusterObserver {
   }
 
   #pollPeers(state: ClusterState | undefined): void {
-    this.#survey.pollIfOlder(
-      !this.#isSurveyComplete(state)
-        ? 0
-        : Math.max(
-            SURVEY_EVERY_MS,
-            SURVEY_MS_PER_MEMBER * (state?.members.length ?? 0),
-            SURVEY_MS_PER_PARTITION * (state?.partitions.length ?? 0)
-          ),
-      (done) => {
-        this.#api.survey({ sections: ['members'] }, ({ members }) => {
-          this.members = members
-          this.#surveyed = members.map(surveyedFacts)
-          this.#surveyedAlive = new Set(aliveIn(state))
-          this.#onResponse(done)
-        })
-      }
+    const { api } = this.#sources
+    const { members = [], partitions = [] } = state ?? {}
+    const surveyEveryMs = Math.max(
+      SURVEY_EVERY_MS,
+      SURVEY_MS_PER_MEMBER * members.length,
+      SURVEY_MS_PER_PARTITION * partitions.length
     )
+    this.#survey.pollIfOlder(this.#isSurveyComplete(state) ? surveyEveryMs : 0, (done) => {
+      api.survey({ sections: ['members'] }, (picture) => {
+        this.members = picture.members
+        this.#surveyed = picture.members.map(surveyedFacts)
+        this.#surveyedAlive = new Set(aliveIn(state))
+        this.#onResponse(done)
+      })
+    })
     if (state !== undefined && this.#informants.length > 0) {
       this.#masters.pollIfOlder(this.#isFailover ? FAILOVER_EVERY_MS / 2 : MASTERS_EVERY_MS, (done) => {
-        this.#api.survey({ sections: ['masters'], names: this.#informants }, ({ masters: news }) => {
+        api.survey({ sections: ['masters'], names: this.#informants }, ({ masters: news }) => {
           const newsJson = JSON.stringify(news)
           if (newsJson === this.#newsJson) return done()
           this.#newsJson = newsJson
@@ -248,7 +231,7 @@ class ClusterObserver {
       return
     }
     this.#plan.pollIfOlder(PLAN_EVERY_MS, (done) => {
-      this.#api.plan({ partitions: undefined, timeoutMs: PLAN_EVERY_MS }, (response) => {
+      api.plan({ partitions: undefined, timeoutMs: PLAN_EVERY_MS }, (response) => {
         this.#planWaitsFor = response.kind === 'plan' ? response.plan.waitingFor : ''
         this.#onResponse(done)
       })
@@ -261,7 +244,7 @@ class ClusterObserver {
    */
   #onResponse(done: () => void): void {
     done()
-    this.evaluateSoon()
+    this.evaluateAtMs = 0
     this.#schedulePoll(0)
   }
 
@@ -272,7 +255,7 @@ class ClusterObserver {
     if (known?.epoch !== this.#state?.epoch) this.#newsJson = ''
     this.#state = known
     const state = known && this.#heard.complete(known)
-    const status = this.#api.status()
+    const status = this.#sources.api.status()
     if (status === undefined) return this.#publish(undefined, true)
     const { overdue, isInProgress } = this.#elections.update(state, nowMs)
     this.#isElecting = isInProgress
@@ -289,7 +272,7 @@ class ClusterObserver {
       overdue,
       surveyed: this.#surveyed,
       planWaitsFor: this.#planWaitsFor,
-      certificate: this.#certificate()
+      certificate: this.#sources.certificate()
     }
     const factsJson = JSON.stringify({ ...facts, state: undefined, overdue: [...overdue] })
     if (factsJson !== this.#factsJson) {

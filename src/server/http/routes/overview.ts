@@ -50,7 +50,7 @@ export const overviewRoutes = [
     },
     handle(exchange) {
       if (exchange.method === 'GET' && /\btext\/event-stream\b/i.test(exchange.header('accept') ?? ''))
-        new OverviewStream(exchange).start()
+        streamOverviews(exchange)
       else respondOnce(exchange, ({ json }) => json)
     }
   })
@@ -76,47 +76,33 @@ const eventOf = memoize(({ json }: OverviewSnapshot) => new SharedChunk(Buffer.f
 /**
  * Streams cluster overviews to one client. A slow client misses intermediate overviews, so nothing queues up for it.
  */
-class OverviewStream {
-  readonly #exchange: Exchange
-  /** The event stream, created at the first event. Until then, a failure is sent as an ordinary error response. */
-  #stream: ResponseStream | undefined
-  #newest: OverviewSnapshot | undefined
-  #sent: OverviewSnapshot | undefined
+function streamOverviews(exchange: Exchange): void {
+  if (!admitEventStream(exchange)) return
+  /** Created at the first event. Until then, a failure is sent as an ordinary error response. */
+  let stream: ResponseStream | undefined
+  let newest: OverviewSnapshot | undefined
+  let sent: OverviewSnapshot | undefined
+  let isDue = false
 
-  constructor(exchange: Exchange) {
-    this.#exchange = exchange
-  }
-
-  start(): void {
-    const exchange = this.#exchange
-    if (!admitEventStream(exchange)) return
-    let isDue = false
-    const first = setTimeout(() => {
-      isDue = true
-      exchange.run(() => {
-        this.#send()
-      })
-    }, FIRST_EVENT_MS_MAX)
-    const unsubscribe = exchange.shared.overviews.subscribe((snapshot, isSettled) => {
-      this.#newest = snapshot
-      isDue ||= isSettled
-      exchange.run(() => {
-        if (snapshot === undefined) exchange.fail(STARTING)
-        else if (isDue) this.#send()
-      })
-    })
-    exchange.whenSettled(() => {
-      clearTimeout(first)
-      unsubscribe()
-    })
-  }
-
-  #send(): void {
-    const snapshot = this.#newest
-    if (snapshot === undefined || snapshot === this.#sent || this.#exchange.settled) return
-    const stream = (this.#stream ??= openEventStream(this.#exchange, () => this.#send(), KEEP_ALIVE_EVERY_MS))
+  function send(): void {
+    if (!isDue || newest === undefined || newest === sent || exchange.settled) return
+    stream ??= openEventStream(exchange, send, KEEP_ALIVE_EVERY_MS)
     if (!stream.hasCapacity()) return
-    this.#sent = snapshot
-    if (!stream.write(eventOf(snapshot))) this.#exchange.fail(responsesOverloaded)
+    sent = newest
+    if (!stream.write(eventOf(sent))) exchange.fail(responsesOverloaded)
   }
+
+  const first = setTimeout(() => {
+    isDue = true
+    exchange.run(send)
+  }, FIRST_EVENT_MS_MAX)
+  const unsubscribe = exchange.shared.overviews.subscribe((snapshot, isSettled) => {
+    newest = snapshot
+    isDue ||= isSettled
+    exchange.run(snapshot === undefined ? () => exchange.fail(STARTING) : send)
+  })
+  exchange.whenSettled(() => {
+    clearTimeout(first)
+    unsubscribe()
+  })
 }
