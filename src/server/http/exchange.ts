@@ -3,7 +3,8 @@ import { discardInput } from '../../net/sockets/index.ts'
 import { ANONYMOUS } from '../access/index.ts'
 import type { KvErrorDetail } from '../../base/index.ts'
 import { type BodyWriter, type HttpResponse, BaseExchange } from './base-exchange.ts'
-import { readBody } from './request/body.ts'
+import { append } from './request/body.ts'
+import { PROGRESS_BYTES_MIN } from './request/body-queue.ts'
 import type { Connection } from './connection/connections.ts'
 import { type HeaderName, PROXY_HEADERS, TERM_HEADERS } from './fast/head.ts'
 import { LARGE_RESPONSE_BYTES_MIN, type LargeResponse } from './response/large-response.ts'
@@ -39,7 +40,7 @@ export class Exchange extends BaseExchange {
   readonly pathParameter: string
   readonly #number: number
   /**
-   * Whether `continueBody` was called. Until then, a client that sent `Expect: 100-continue` has no permission to send
+   * Whether `#continueBody` was called. Until then, a client that sent `Expect: 100-continue` has no permission to send
    * its body.
    */
   #isContinued = false
@@ -57,10 +58,10 @@ export class Exchange extends BaseExchange {
     this.request = request
     this.response = response
     this.#number = ++connection.requestCount
-    // Only the body of a POST or PUT is used, and `readBody` decides whether the client should send it. With other
+    // Only the body of a POST or PUT is used, and `withBody` decides whether the client should send it. With other
     // methods the client is always told to continue. Otherwise node:http would close the connection of a client that
     // expects `100 Continue`.
-    if (request.method !== 'POST' && request.method !== 'PUT') this.continueBody()
+    if (request.method !== 'POST' && request.method !== 'PUT') this.#continueBody()
     connection.newestRequest = this
     connection.pendingCount++
     response.once('close', () => {
@@ -107,7 +108,7 @@ export class Exchange extends BaseExchange {
   }
 
   /** Tells the client to send its body, if it waits for permission (`Expect: 100-continue`). */
-  continueBody(): void {
+  #continueBody(): void {
     if (this.#isContinued) return
     this.#isContinued = true
     if (this.request.headers.expect !== undefined && this.request.httpVersion === '1.1') this.response.writeContinue()
@@ -117,7 +118,7 @@ export class Exchange extends BaseExchange {
    * Pauses reading a large request body until the server's `BodyQueue`, if there is one, admits it.
    * @returns true if the body was queued or the request has ended, false if the caller may keep reading
    */
-  queueBody(): boolean {
+  #queueBody(): boolean {
     const { request } = this
     // The socket is paused too, or it would read ahead until each stream between it and the request is full.
     const streams = [request, this.connection.socket]
@@ -171,13 +172,44 @@ export class Exchange extends BaseExchange {
   }
 
   /** Responds that the body is too large, and closes the connection instead of reading the rest. */
-  rejectBody(sizeBytesMax: number): void {
+  #rejectBody(sizeBytesMax: number): void {
     this.#isBodyRejected = true
     this.fail({ code: 'body_too_large', sizeBytesMax })
   }
 
+  /** A `Content-Length` that is too large is rejected before anything is read. */
   override withBody(sizeBytesMax: number, use: (body: Buffer) => void): void {
-    readBody(this, sizeBytesMax, use)
+    const { request } = this
+    // Without a `Content-Length`, the number is NaN, so the comparison is false.
+    const announcedBytes = Number(request.headers['content-length'])
+    if (announcedBytes > sizeBytesMax) return this.#rejectBody(sizeBytesMax)
+    this.#continueBody()
+    let body: Buffer | undefined
+    let length = 0
+    let ended = false
+    let mayQueue = this.shared.bodyQueue !== undefined
+    request.on('data', (chunk: Buffer) => {
+      if (this.settled) return
+      if (length + chunk.length > sizeBytesMax) return this.#rejectBody(sizeBytesMax)
+      if (mayQueue && length + chunk.length > PROGRESS_BYTES_MIN) {
+        mayQueue = false
+        // Only a limited number of large bodies are read at once. If this one has to wait, put the chunk back into the
+        // stream, so that it does not count against the limit on buffered body bytes yet.
+        if (this.#queueBody()) return request.unshift(chunk)
+      }
+      if (!this.reserveBodyBytes(chunk.length)) return
+      body = body === undefined ? chunk : append(body, length, chunk, announcedBytes || sizeBytesMax)
+      length += chunk.length
+    })
+    request.on('end', () => {
+      ended = true
+      if (this.settled) return
+      this.run(() => use(body === undefined ? Buffer.alloc(0) : body.subarray(0, length)))
+      body = undefined // frees the body: a watch keeps this closure for days
+    })
+    request.on('close', () => {
+      if (!ended) this.abandon()
+    })
   }
 
   protected override openStream(common: CommonHeaders, headers: readonly Header[]): BodyWriter {

@@ -153,7 +153,7 @@ export class HttpServer {
       this.admit(socket, destination)
     })
     server.on('request', handle)
-    server.on('checkContinue', handle) // `Exchange.continueBody` sends the `100 Continue`
+    server.on('checkContinue', handle) // `Exchange` sends the `100 Continue`
     server.on('checkExpectation', (request) => {
       endWithError(socketOf(request.socket), { status: 417, field: 'Expect', reason: 'must be 100-continue' }, shared)
     })

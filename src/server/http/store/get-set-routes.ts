@@ -2,7 +2,7 @@
  * The routes `/set`, `/get` and `/delete`, for requests that node:http has parsed. They are used too often to afford
  * schema validation, and have hand-written parsers.
  */
-import { keyBodyBytesMax, readBody, setBodyBytesMax } from '../request/body.ts'
+import { keyBodyBytesMax, setBodyBytesMax } from '../request/body.ts'
 import { checkSet, parseSet, parseSetQuery, setFields } from './get-set-requests.ts'
 import { type Route, jsonResponse, s, timeout } from '../declaration/index.ts'
 import type { Exchange } from '../exchange.ts'
@@ -102,7 +102,7 @@ function set(exchange: Exchange): void {
   const { headers } = exchange.request
   const format = bodyFormat(headers['content-type'], headers['content-encoding'])
   if (format instanceof RequestError) return exchange.fail(format.detail)
-  readBody(exchange, setBodyBytesMax(format), (body) => {
+  exchange.withBody(setBodyBytesMax(format), (body) => {
     const parsed =
       format === 'multipart'
         ? checkSet(readMultipart(headers['content-type'] ?? '', body, setFields))
@@ -118,7 +118,7 @@ function deleteByBody(exchange: Exchange): void {
   if (timeoutMs instanceof RequestError) return exchange.fail(timeoutMs.detail)
   const format = formatOf(exchange)
   if (format instanceof RequestError) return exchange.fail(format.detail)
-  readBody(exchange, keyBodyBytesMax(format), (body) => {
+  exchange.withBody(keyBodyBytesMax(format), (body) => {
     const key =
       validateCharset(exchange.request.headers['content-type'], format, body) ??
       (format === 'form' ? parseFormDelete(body) : parseJsonDelete(body))
