@@ -17,7 +17,7 @@ import { ConnectionRegistry } from './connection/connections.ts'
 import { Exchange } from './exchange.ts'
 import { FastPathServer } from './fast/server.ts'
 import type { ThrottledSocketStream } from './connection/throttled-socket-stream.ts'
-import { LongLivedRequestTracker } from './connection/long-lived-requests.ts'
+import { LONG_LIVED_SHARE_MAX } from './connection/long-lived-requests.ts'
 import { type HttpOptions, assertHttpOptions } from './options.ts'
 import { OverviewFeed } from './routes/overview-feed.ts'
 import { dispatch, requiredPermissionOf } from './router.ts'
@@ -87,22 +87,21 @@ export class HttpServer {
   ) {
     assertHttpOptions(options)
     const counts = new RequestCounter(paths)
-    const { queuedBodiesBytesMax } = options
+    const { limits } = gate
+    const { connectionsMax, queuedBodiesBytesMax } = options
     const hasMasters = (): boolean => api.partitions().every(({ master }) => master !== undefined)
     const shared: HttpShared = {
-      publicApi: guardedApi(api, ANONYMOUS, gate.limits.anonymousClient, gate.limits.slice),
+      publicApi: guardedApi(api, ANONYMOUS, limits.anonymousClient, limits.slice),
       gate,
       options,
       log: new RateLimitedLogger(log),
-      bodies: gate.limits.newBudget(RESOURCES.bodyBytes, options.bodiesBytesMax),
+      bodies: limits.newBudget(RESOURCES.bodyBytes, options.bodiesBytesMax),
       bodyQueue: queuedBodiesBytesMax === undefined ? undefined : new BodyQueue(queuedBodiesBytesMax, hasMasters),
-      responses: gate.limits.newBudget(RESOURCES.responseBytes, options.responsesBytesMax),
-      connections: new ConnectionRegistry(gate.limits),
-      longLived: new LongLivedRequestTracker(options.connectionsMax, gate),
-      subscriptions: gate.limits.newBudget(
-        RESOURCES.subscriptions,
-        SUBSCRIPTIONS_PER_CONNECTION * options.connectionsMax
-      ),
+      responses: limits.newBudget(RESOURCES.responseBytes, options.responsesBytesMax),
+      connections: new ConnectionRegistry(limits),
+      longLived: limits.newBudget(RESOURCES.longLivedRequests, Math.ceil(LONG_LIVED_SHARE_MAX * connectionsMax)),
+      finishers: new Map(),
+      subscriptions: limits.newBudget(RESOURCES.subscriptions, SUBSCRIPTIONS_PER_CONNECTION * connectionsMax),
       watchStreams: new Map(),
       overviews: new OverviewFeed({ api, certificate: () => options.tls?.report(), log }),
       middleware: new MiddlewareChain([
@@ -200,7 +199,7 @@ export class HttpServer {
   drain(): void {
     clearTimeout(this.#drainTimer)
     this.#shared.stopping = true
-    this.#shared.longLived.finishAll()
+    for (const finish of this.#shared.finishers.values()) finish()
   }
 
   /**
@@ -234,7 +233,7 @@ export class HttpServer {
       const idleFromMs = performance.now() + idleMs
       const idle = setInterval(() => {
         const idledMs = performance.now() - idleFromMs
-        this.#shared.longLived.finishAll()
+        for (const finish of this.#shared.finishers.values()) finish()
         if (idledMs >= 0) connections.endAllIdle()
         // `closeIdleConnections` is used only after a further delay, because unlike `endAllIdle` it also closes
         // connections on which a request has arrived but has not been read yet.

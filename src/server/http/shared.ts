@@ -2,7 +2,6 @@ import type { Authenticator, RateLimitedLogger } from '../access/index.ts'
 import type { ResourceBudget, NodeApi } from '../../ports/index.ts'
 import type { BodyQueue } from './request/body-queue.ts'
 import type { ConnectionRegistry } from './connection/connections.ts'
-import type { LongLivedRequestTracker } from './connection/long-lived-requests.ts'
 import type { HttpOptions } from './options.ts'
 import type { OverviewFeed } from './routes/overview-feed.ts'
 import type { MiddlewareChain } from './middleware/hooks.ts'
@@ -25,7 +24,9 @@ export interface HttpShared {
   /** Limits the total bytes of large responses that are held at once. */
   readonly responses: ResourceBudget
   readonly connections: ConnectionRegistry
-  readonly longLived: LongLivedRequestTracker
+  readonly longLived: ResourceBudget
+  /** For each long-lived request, the function that ends it when the server stops. */
+  readonly finishers: Map<object, () => void>
   /** Limits the subscriptions of all `watchStreams`, which take no connection of their own. */
   readonly subscriptions: ResourceBudget
   /** The open responses of `GET /v1/watches`, by their id. */

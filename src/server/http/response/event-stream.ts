@@ -4,6 +4,7 @@ import type { Exchange } from '../exchange.ts'
 import { ResponseStream } from './response-stream.ts'
 import { errorObject } from './error-status.ts'
 import { uncachedHeaders } from './reply.ts'
+import { admitLongLived } from '../connection/long-lived-requests.ts'
 
 /** The response headers of an event stream. `X-Accel-Buffering` keeps nginx from buffering the events. */
 export const eventHeaders = uncachedHeaders('text/event-stream', { 'X-Accel-Buffering': 'no' })
@@ -17,7 +18,7 @@ const KEEP_ALIVE = ': alive\n\n'
  * many
  */
 export function admitEventStream(exchange: Exchange): boolean {
-  const isAdmitted = exchange.shared.longLived.enter(exchange, () => {
+  const isAdmitted = admitLongLived(exchange, () => {
     exchange.fail({ code: 'stopping' })
   })
   // A half-close by the client also ends the event stream, because it cannot be told apart from an orderly disconnect.

@@ -7,6 +7,7 @@ import { route, s, timeout } from '../declaration/index.ts'
 import type { Exchange } from '../exchange.ts'
 import { readJsonHeaders, withoutCluster } from '../response/reply.ts'
 import { jsonBytes } from '../response/to-json.ts'
+import { admitLongLived } from '../connection/long-lived-requests.ts'
 
 const mapChangesSchema = s.namedObject(
   'MapChanges',
@@ -62,7 +63,7 @@ function awaitChanges(exchange: Exchange, after: number, timeoutMs: number): voi
     exchange.succeed(respondJson(found), readJsonHeaders)
   )
   const watch = (forMs: number): (() => void) => exchange.api.watchMap({ after, timeoutMs: forMs }, sendResponse)
-  if (!exchange.shared.longLived.enter(exchange, () => {})) return // a stopping node ends the wait itself
+  if (!admitLongLived(exchange, () => {})) return // a stopping node ends the wait itself
   let cancel = watch(timeoutMs)
   exchange.whenSettled(() => {
     cancel()

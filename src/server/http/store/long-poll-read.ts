@@ -3,6 +3,7 @@ import type { BaseExchange } from '../base-exchange.ts'
 import { HALF_CLOSED_MS_MAX } from '../base-exchange.ts'
 import { type Revisions, matches } from './conditions.ts'
 import { type ReadOptions, readKey } from './one-key.ts'
+import { admitLongLived } from '../connection/long-lived-requests.ts'
 
 export const WAIT_MS_MAX = 600_000
 /** A watch that has ended, for example because its partition has lost its master, is begun again after this many ms. */
@@ -65,7 +66,7 @@ export class LongPollRead {
 
   start(): void {
     const exchange = this.#exchange
-    if (!exchange.shared.longLived.enter(exchange, this.#finish)) return
+    if (!admitLongLived(exchange, this.#finish)) return
     this.#after(this.#wait.waitMs, this.#finish)
     exchange.whenSettled(() => {
       for (const timer of this.#timers) clearTimeout(timer)

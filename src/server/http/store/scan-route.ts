@@ -20,6 +20,7 @@ import { keyLines, keyPage } from './scan-json.ts'
 import { unlessOneKey } from './key-routes.ts'
 import { type ScanFilter, filterKeys, parseScanFilter } from './scan-filter.ts'
 import { consistency, db, entrySchema } from './schemas.ts'
+import { admitLongLived } from '../connection/long-lived-requests.ts'
 
 /**
  * The number of keys in a page if `?limit=` is not given. Most streamed scans also read pages of this size internally.
@@ -226,7 +227,7 @@ function streamScan(
   }
 
   // The stop callback is empty, so that a stopping server lets the scan continue until the end of its grace period.
-  if (!exchange.shared.longLived.enter(exchange, () => {})) return
+  if (!admitLongLived(exchange, () => {})) return
   exchange.abandonOnDisconnect()
   readNext()
 }
