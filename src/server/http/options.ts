@@ -6,79 +6,84 @@ import type { AdapterStats } from '../metrics/index.ts'
 import { TUNING } from '../../ports/index.ts'
 import type { TlsGate } from '../../net/sockets/index.ts'
 
-/** The limits, timeouts and other options of the HTTP front end. `httpOptionsDefault` has the defaults. */
-export interface HttpOptions {
+/** The limits and timeouts of the HTTP front end. */
+const DEFAULTS = {
   /**
    * Maximum number of open connections. For each new connection above the limit, an anonymous or idle one is closed. If
    * there is none, the limit may be exceeded by an eighth, for health checks and for clients with few connections.
    * Beyond that, new connections are closed immediately. Default 4096, but at most two fifths of the process's file
    * descriptor limit. A higher value allows more idle clients (about 20 KiB each); a lower one needs fewer descriptors.
    */
-  readonly connectionsMax: number
+  connectionsMax: 4096,
   /**
    * Total bytes of the request bodies in memory. Each body counts until its request has its response. Above the limit,
    * requests get 429. Default 64 MiB. A higher value allows more large writes at the same time; a lower one needs less
    * memory. While bodies arrive, they can take up to three times this limit.
    */
-  readonly bodiesBytesMax: number
-  /**
-   * Total bytes of the large request bodies that may be in progress at once. Further large bodies wait unread
-   * (`BodyQueue`). Set only on nodes with a memory limit, and lower than `bodiesBytesMax` to leave room for small
-   * bodies.
-   */
-  readonly queuedBodiesBytesMax?: number
+  bodiesBytesMax: 64 * 1024 * 1024,
   /**
    * The limit on the total bytes of large responses (16 KiB or more) that clients have not read yet. Above it, requests
    * get 429. Default 64 MiB. A higher value allows more slow readers; a lower one needs less memory. A single response
    * may exceed the limit if no other is buffered, because one watch event can be 42 MiB of JSON. An additional 25 % may
    * be used to cache the JSON of repeated listings.
    */
-  readonly responsesBytesMax: number
+  responsesBytesMax: 64 * 1024 * 1024,
   /**
    * Milliseconds that a client may take to read a large response. After that, its connection is closed. The connection
    * is also closed if the client reads none of its pending responses for twice this time. Default 30 000: to read 8 MiB
    * in that time, a client needs 2.3 Mbit/s.
    */
-  readonly responseTimeoutMs: number
+  responseTimeoutMs: 30_000,
   /**
    * Milliseconds within which a request's headers must arrive; otherwise it gets 408. Default 10 000. Lowering cuts off
    * slow clients earlier.
    */
-  readonly headersTimeoutMs: number
+  headersTimeoutMs: 10_000,
   /**
    * Milliseconds within which a whole request must arrive; otherwise it gets 408. Default 30 000. A body of 8 MiB
    * needs 2.3 Mbit/s to arrive in time.
    */
-  readonly requestTimeoutMs: number
+  requestTimeoutMs: 30_000,
   /**
    * Milliseconds that a connection may be idle between requests. Default 10 minutes. A lower value keeps fewer
    * descriptors open. But it also makes a race more likely: a request fails if it is sent just as the server closes the
    * idle connection. The HTTP agent of Node.js is exposed to this race: without a `timeout`, it ignores `Keep-Alive`.
    */
-  readonly keepAliveTimeoutMs: number
+  keepAliveTimeoutMs: 600_000,
   /**
    * Milliseconds between checks of the HTTP timeouts, which may fire this much late. Default 5000: node:http's 30 s is
    * too coarse, but each check wakes an idle process. Also the interval of the SSE keep-alive comments sent to
    * subscriptions, to streams of many watches, and to watches that are loading their initial state.
    */
-  readonly checkIntervalMs: number
+  checkIntervalMs: 5000,
   /**
    * Maximum bytes of a request line with its headers; larger ones get 431. Default 16 KiB, which is enough for a key of
    * 1024 bytes with every byte percent-encoded, plus 13 KiB of headers.
    */
-  readonly headersBytesMax: number
+  headersBytesMax: 16 * 1024,
   /**
    * After a request is rejected, its connection is closed once the client has sent nothing for this many milliseconds.
    * Default 1000. Until then, input is read and discarded. A body that keeps arriving is cut off after
    * `requestTimeoutMs`. Without the delay, the connection would be reset, and the client would often lose the response
    * (RFC 9112 section 9.6).
    */
-  readonly lingerMs: number
+  lingerMs: 1000,
   /**
    * The timeout in milliseconds of a request without `?timeout=`. Default 5000. With a higher value, more requests
    * survive a failover; with a lower one, clients get 503 and 504 earlier.
    */
-  readonly timeoutMsDefault: number
+  timeoutMsDefault: TUNING.timeoutMsDefault.default as number
+}
+
+export const httpOptionsDefault: HttpOptions = DEFAULTS
+
+export interface HttpOptions extends Readonly<typeof DEFAULTS> {
+  /**
+   * Total bytes of the large request bodies that may be in progress at once. Further large bodies wait unread
+   * (`BodyQueue`). Set only on nodes with a memory limit, and lower than `bodiesBytesMax` to leave room for small
+   * bodies.
+   */
+  readonly queuedBodiesBytesMax?: number
   /**
    * Returns the node's estimate of the cluster's time, as Unix time in ms. Without this option, a long-polling read
    * learns that its key has expired only when its watch reports it.
@@ -114,20 +119,6 @@ export interface NewInvite {
    * map. Returns undefined if this node knows no address of any member.
    */
   readonly text: (expiresAtMs: number) => string | undefined
-}
-
-export const httpOptionsDefault: HttpOptions = {
-  connectionsMax: 4096,
-  bodiesBytesMax: 64 * 1024 * 1024,
-  responsesBytesMax: 64 * 1024 * 1024,
-  responseTimeoutMs: 30_000,
-  headersTimeoutMs: 10_000,
-  requestTimeoutMs: 30_000,
-  keepAliveTimeoutMs: 600_000,
-  checkIntervalMs: 5000,
-  headersBytesMax: 16 * 1024,
-  lingerMs: 1000,
-  timeoutMsDefault: TUNING.timeoutMsDefault.default
 }
 
 /** Asserts that the options fit together. The caller has checked the configuration, so a violation is a bug. */

@@ -18,7 +18,7 @@ interface NewestRequest {
   abandon(status: number): void
 }
 
-export interface Connection {
+export class Connection {
   readonly socket: Socket
   /**
    * The throttling stream between the socket and node:http (`throttled-socket-stream.ts`). Undefined until node:http
@@ -28,41 +28,41 @@ export interface Connection {
   readonly caller: Caller
   readonly permit: ConnectionPermit
   /** How many requests node:http has read, which is also the number of the newest one. */
-  requestCount: number
+  requestCount = 0
   /** How many of the requests that node:http has read still lack a complete response. */
-  pendingCount: number
+  pendingCount = 0
   /** The last request that node:http has read, until it is complete and its response is sent. */
   newestRequest: NewestRequest | undefined
   /** Called each time node:http has sent a response. */
   afterResponse: (() => void) | undefined
   /** Whether `keepOpen` has set the socket options for a long-lived connection. */
-  isKept: boolean
+  isKept = false
   /** Whether the connection is sending its final response. Further input is discarded (RFC 9112 section 9.6). */
-  closing: boolean
+  closing = false
   /**
    * Whether no request or response is in progress, judging by the input read so far. The HTTP parser in `fast/` reads
    * each connection first and sets this function. The function is replaced if the connection is handed over to
    * node:http.
    */
-  isIdle: () => boolean
+  isIdle = (): boolean => false
   /**
    * The socket's `bytesRead` when node:http sent its last response. `forgetStrayBytes` can raise this field later. If
    * `bytesRead` exceeds this field, another request has begun to arrive.
    */
-  bytesReadAtLastResponse: number
+  bytesReadAtLastResponse = 0
   /** The socket's `bytesRead` at the last call of `forgetStrayBytes`. */
-  bytesSeen: number
+  bytesSeen = 0
   /**
    * When the connection became quiet, by `performance.now()`. Quiet means that no bytes arrive and no request is
    * waiting for its response.
    */
-  quietSinceMs: number
+  quietSinceMs = 0
   /** When the connection was accepted, by `performance.now()`. */
-  readonly acceptedAtMs: number
+  readonly acceptedAtMs = performance.now()
   /** Whether it is known to be from before a pause. The next response whose headers are still unsent closes it. */
-  isStale: boolean
+  isStale = false
   /** The time at which the connection last received a request or sent a response, by `performance.now()`. */
-  activeAtMs: number
+  activeAtMs = this.acceptedAtMs
   /**
    * Tracks whether the client is reading: its unread bytes at the last check, the total bytes written by then, and when
    * either last changed. Unread bytes alone could stay constant for a slow reader of a stream.
@@ -72,15 +72,21 @@ export interface Connection {
    * A timeout for each large response that has not been passed to the kernel completely. If one fires, the socket is
    * destroyed.
    */
-  readonly largeResponses: Set<NodeJS.Timeout>
-  readonly order: PipelineSequencer
+  readonly largeResponses = new Set<NodeJS.Timeout>()
+  readonly order = new PipelineSequencer()
   /**
    * Listeners that are called once when the connection closes. They are needed because a response that is queued behind
    * another one gets no 'close' event from node:http.
    */
-  readonly onClose: Set<() => void>
+  readonly onClose = new Set<() => void>()
   /** Called once when the client closes its sending side. */
-  readonly onEnd: Set<() => void>
+  readonly onEnd = new Set<() => void>()
+
+  constructor(socket: Socket, limits: ClientLimiter, evict: () => void) {
+    this.socket = socket
+    this.caller = callerOf(socket)
+    this.permit = new ConnectionPermit(limits, this.caller, evict)
+  }
 }
 
 /**
@@ -117,7 +123,8 @@ export function hasEarlierPending({ pendingCount, newestRequest }: Connection): 
 export class ConnectionRegistry {
   readonly #limits: ClientLimiter
   readonly #bySocket = new Map<Socket, Connection>()
-  #hasAborted = false
+  /** Whether new requests are ignored, because the server stops. */
+  hasAborted = false
   /**
    * Idle connections that `endIdle` will close later in this turn of the event loop, unless a request has arrived by
    * then.
@@ -138,38 +145,12 @@ export class ConnectionRegistry {
    * @param evictionResponse the response that is sent if the connection is evicted while it is anonymous
    */
   open(socket: Socket, evictionResponse?: string): Connection {
-    const caller = callerOf(socket)
-    const permit = new ConnectionPermit(this.#limits, caller, () => {
+    const connection: Connection = new Connection(socket, this.#limits, () => {
       if (evictionResponse !== undefined && socket.writable && socket.writableLength === 0)
         socket.write(evictionResponse)
       this.forget(connection)
       socket.destroy()
     })
-    const acceptedAtMs = performance.now()
-    const connection: Connection = {
-      socket,
-      stream: undefined,
-      caller,
-      permit,
-      requestCount: 0,
-      pendingCount: 0,
-      newestRequest: undefined,
-      afterResponse: undefined,
-      isKept: false,
-      closing: false,
-      isIdle: () => false,
-      bytesReadAtLastResponse: 0,
-      bytesSeen: 0,
-      quietSinceMs: 0,
-      acceptedAtMs,
-      isStale: false,
-      activeAtMs: acceptedAtMs,
-      unreadResponses: undefined,
-      largeResponses: new Set(),
-      order: new PipelineSequencer(),
-      onClose: new Set(),
-      onEnd: new Set()
-    }
     this.#bySocket.set(socket, connection)
     // An 'error' event without a listener crashes the process.
     socket.on('error', () => {})
@@ -229,11 +210,6 @@ export class ConnectionRegistry {
     for (const connection of this.#bySocket.values()) if (connection.isIdle()) this.endIdle(connection)
   }
 
-  /** Whether new requests are ignored, because the server stops. */
-  get hasAborted(): boolean {
-    return this.#hasAborted
-  }
-
   /** Closes all connections immediately, including those that node:http no longer manages after a CONNECT. */
   destroyAll(): void {
     for (const { socket } of this.#bySocket.values()) socket.destroy()
@@ -241,7 +217,7 @@ export class ConnectionRegistry {
 
   /** Fails all pending requests, because the server stops. */
   abortPending(): void {
-    this.#hasAborted = true
+    this.hasAborted = true
     for (const { order } of this.#bySocket.values()) order.abortPending()
   }
 
