@@ -15,7 +15,7 @@ import { type Destination, InProcessSocket, type OtherProtocol, listen } from '.
 import { BodyQueue } from './request/body-queue.ts'
 import { ConnectionRegistry } from './connection/connections.ts'
 import { Exchange } from './exchange.ts'
-import { FastPathServer } from './fast/server.ts'
+import { createFastPath } from './fast/server.ts'
 import type { ThrottledSocketStream } from './connection/throttled-socket-stream.ts'
 import { LONG_LIVED_SHARE_MAX } from './connection/long-lived-requests.ts'
 import { type HttpOptions, assertHttpOptions } from './options.ts'
@@ -66,7 +66,8 @@ export class HttpServer {
    */
   readonly #server: Server
   readonly #shared: HttpShared
-  readonly #front: FastPathServer
+  readonly #other: OtherProtocol | undefined
+  readonly #open: (socket: Socket, unread: Buffer) => void
   #stopped: Promise<void> | undefined
   #drainTimer: NodeJS.Timeout | undefined
   /** How many connections were closed because there were too many. */
@@ -136,15 +137,10 @@ export class HttpServer {
         })
       })
     }
-    // `FastPathServer` serves simple reads and writes of keys without node:http, which sees a connection only when
-    // `FastPathServer` hands it over.
-    this.#front = new FastPathServer(shared, other, (stream) => server.emit('connection', stream))
-    const destination: Destination = {
-      open: (socket, unread) => {
-        this.#front.open(shared.connections.open(socket, EVICTED), unread)
-      },
-      plainRejection: (bytes) => plainRejection(bytes, other)
-    }
+    const openFastPath = createFastPath(shared, other, (stream) => server.emit('connection', stream))
+    this.#other = other
+    this.#open = (socket, unread) => openFastPath(shared.connections.open(socket, EVICTED), unread)
+    const destination: Destination = { open: this.#open, plainRejection: (bytes) => plainRejection(bytes, other) }
     // node:http starts to check request timeouts at its `listening` event. Its server never listens itself, so the
     // listener's event is forwarded.
     this.#listener.on('listening', () => server.emit('listening'))
@@ -181,7 +177,7 @@ export class HttpServer {
   /** Opens a connection for an administrator within this process. It needs no `listen`. @returns the client's end */
   connect(): Duplex {
     const socket = new InProcessSocket()
-    this.#front.open(this.#shared.connections.open(socket as Duplex as Socket, EVICTED), NOTHING)
+    this.#open(socket as Duplex as Socket, NOTHING)
     return socket.peer
   }
 
@@ -283,7 +279,7 @@ export class HttpServer {
   #freeCapacity(): boolean {
     const { connections, gate, options } = this.#shared
     const { connectionsMax } = options
-    const countMax = connectionsMax - (this.#front.other?.connectionCount ?? 0)
+    const countMax = connectionsMax - (this.#other?.connectionCount ?? 0)
     const reserveCount = Math.floor((connectionsMax + SPARE_CONNECTIONS) * (1 + RESERVE_SHARE)) - connectionsMax
     if (connections.count < countMax) return true
     if (gate.limits.anonymous.size < reserveCount) {

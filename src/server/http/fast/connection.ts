@@ -35,9 +35,10 @@ export interface FastPathContext {
    */
   readonly largeRequestBudget: Semaphore
   readonly other: OtherProtocol | undefined
-  forget(connection: FastPathConnection): void
+  /** The connections that the fast path still reads. */
+  readonly open: Set<FastPathConnection>
   /** Hands a connection over to node:http, with the input that was not processed. */
-  handOver(connection: FastPathConnection, unread: Buffer): void
+  handOver(record: Connection, unread: Buffer): void
 }
 
 /**
@@ -91,7 +92,7 @@ export class FastPathConnection {
     this.#front = front
     this.#other = front.other
     record.isIdle = () => this.#isIdle
-    this.#incoming = new SocketReader(this.#socket, this.#onData)
+    this.#incoming = new SocketReader(this.#socket, this.onData)
     this.#socket.on('end', this.#onEnd).on('drain', this.#onDrain).on('close', this.#onClose)
   }
 
@@ -103,14 +104,6 @@ export class FastPathConnection {
   /** Whether no request or response is in progress. */
   get #isIdle(): boolean {
     return this.#exchanges.length === 0 && this.#unread === undefined && this.#socket.writableLength === 0
-  }
-
-  /**
-   * Starts processing the connection. `unread` is the input that was read from the socket before this object took it
-   * over.
-   */
-  begin(unread: Buffer): void {
-    this.#onData(unread)
   }
 
   /**
@@ -173,7 +166,7 @@ export class FastPathConnection {
     return { unsentBytes: () => (unsentCount > 0 ? socket.writableLength : 0), write, end }
   }
 
-  readonly #onData = (chunk: Buffer): void => {
+  readonly onData = (chunk: Buffer): void => {
     if (this.record.closing || this.#isCloseRequested) return
     this.record.activeAtMs = performance.now()
     const bytes = this.#large?.add(chunk) ?? (this.#unread === undefined ? chunk : Buffer.concat([this.#unread, chunk]))
@@ -200,7 +193,7 @@ export class FastPathConnection {
   readonly #onClose = (): void => {
     this.#unread = undefined
     this.#endLarge()
-    this.#front.forget(this)
+    this.#front.open.delete(this)
   }
 
   /**
@@ -287,7 +280,6 @@ export class FastPathConnection {
       this.#undecidedSinceMs = Math.min(this.#undecidedSinceMs, this.record.activeAtMs)
     } else if (isOther) {
       this.#leave()
-      this.#front.forget(this)
       this.#front.shared.connections.forget(this.record)
       other.open(this.#socket, bytes)
     } else this.#other = undefined
@@ -295,6 +287,7 @@ export class FastPathConnection {
   }
 
   #leave(): void {
+    this.#front.open.delete(this)
     this.#incoming.release()
     this.#socket.off('end', this.#onEnd).off('drain', this.#onDrain).off('close', this.#onClose)
   }
@@ -368,7 +361,7 @@ export class FastPathConnection {
     if (this.#exchanges.length > 0) return this.#pause(unread)
     if (this.#isHalfClosed) return endWithError(this.#socket, truncatedRequest, this.#front.shared)
     this.#leave()
-    this.#front.handOver(this, unread)
+    this.#front.handOver(this.record, unread)
   }
 
   #send(response: HttpResponse, isLast: boolean): void {

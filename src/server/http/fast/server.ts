@@ -23,75 +23,53 @@ const LARGE_REQUESTS_SHARE = 1 / 8
 /**
  * Serves simple requests for one key, and transactions, directly, to save the 20 µs that node:http needs per request.
  * Every connection starts here. At the first request of another kind, it is handed over to node:http for good.
+ * @returns the function that starts to read a new connection. `unread` is the input that was read from it already
  */
-export class FastPathServer implements FastPathContext {
-  readonly shared: HttpShared
-  readonly headReader: HeadReader
-  readonly headWriter: HeadWriter
-  readonly largeRequestBudget: Semaphore
-  readonly other: OtherProtocol | undefined
-  readonly #connections = new Set<FastPathConnection>()
-  readonly #toNodeHttp: (stream: ThrottledSocketStream) => void
-  #checkTimer: NodeJS.Timeout | undefined
-
-  /**
-   * @param toNodeHttp passes a connection to the node:http server, which handles the requests that the fast path cannot
-   */
-  constructor(
-    shared: HttpShared,
-    other: OtherProtocol | undefined,
-    toNodeHttp: (stream: ThrottledSocketStream) => void
-  ) {
-    this.shared = shared
-    this.other = other
-    const largeBytesMax = shared.bodyQueue === undefined ? LARGE_REQUESTS_SHARE * shared.bodies.max : 0
-    this.largeRequestBudget = new Semaphore((held, sizeBytes) => held + sizeBytes <= largeBytesMax)
-    this.#toNodeHttp = toNodeHttp
-    this.headReader = new HeadReader(shared.options.headersBytesMax)
-    this.headWriter = new HeadWriter(shared.options.keepAliveTimeoutMs)
-  }
-
-  /** Starts to read a connection that was just accepted. `unread` is the input that was read from it already. */
-  open(record: Connection, unread: Buffer): void {
-    if (this.#checkTimer === undefined) {
-      this.#checkTimer = setInterval(() => {
-        this.#tick()
-      }, this.shared.options.checkIntervalMs).unref()
+export function createFastPath(
+  shared: HttpShared,
+  other: OtherProtocol | undefined,
+  toNodeHttp: (stream: ThrottledSocketStream) => void
+): (record: Connection, unread: Buffer) => void {
+  const { connections, options } = shared
+  const largeBytesMax = shared.bodyQueue === undefined ? LARGE_REQUESTS_SHARE * shared.bodies.max : 0
+  const context: FastPathContext = {
+    shared,
+    other,
+    headReader: new HeadReader(options.headersBytesMax),
+    headWriter: new HeadWriter(options.keepAliveTimeoutMs),
+    largeRequestBudget: new Semaphore((held, sizeBytes) => held + sizeBytes <= largeBytesMax),
+    open: new Set(),
+    handOver(record, unread) {
+      const { socket } = record
+      keepOpen(record)
+      record.isIdle = () =>
+        record.pendingCount === 0 && socket.bytesRead === record.bytesReadAtLastResponse && socket.readableLength === 0
+      const stream = new ThrottledSocketStream(record, unread, shared.gate.limits)
+      record.stream = stream
+      toNodeHttp(stream)
     }
-    const connection = new FastPathConnection(record, this)
-    this.#connections.add(connection)
-    if (unread.length > 0) connection.begin(unread)
   }
+  let checkTimer: NodeJS.Timeout | undefined
 
-  forget(connection: FastPathConnection): void {
-    this.#connections.delete(connection)
-  }
-
-  handOver(connection: FastPathConnection, unread: Buffer): void {
-    this.forget(connection)
-    const { record } = connection
-    const { socket } = record
-    keepOpen(record)
-    record.isIdle = () =>
-      record.pendingCount === 0 && socket.bytesRead === record.bytesReadAtLastResponse && socket.readableLength === 0
-    const stream = new ThrottledSocketStream(record, unread, this.shared.gate.limits)
-    record.stream = stream
-    this.#toNodeHttp(stream)
-  }
-
-  #tick(): void {
-    const { connections, options } = this.shared
+  function tick(): void {
     // This check must come before `connection.tick`, which schedules idle connections for closing and removes them from
     // the count at once. Such a connection stays open if a request has just arrived on it. Checking afterwards could
     // stop the timer while that connection still needs it.
     if (connections.count === 0) {
-      clearInterval(this.#checkTimer)
-      this.#checkTimer = undefined
+      clearInterval(checkTimer)
+      checkTimer = undefined
       return
     }
-    for (const connection of this.#connections) connection.tick()
+    for (const connection of context.open) connection.tick()
     const nowMs = performance.now()
     connections.closeStalled(nowMs, options.responseTimeoutMs * SMALL_RESPONSES_TIMEOUT_FACTOR)
     connections.forgetStrayBytes(nowMs, options.headersTimeoutMs + 2 * options.checkIntervalMs)
+  }
+
+  return (record, unread) => {
+    checkTimer ??= setInterval(tick, options.checkIntervalMs).unref()
+    const connection = new FastPathConnection(record, context)
+    context.open.add(connection)
+    if (unread.length > 0) connection.onData(unread)
   }
 }
