@@ -7,7 +7,7 @@ import type { MemoryBudgets, NodeApi } from '../ports/index.ts'
 import { nowMs, oncePerMs, wallClock } from '../runtime/index.ts'
 import { Authenticator, ClientLimiter } from '../server/access/index.ts'
 import type { AuthenticatorOptions } from '../server/access/index.ts'
-import { HttpServer, httpOptionsDefault, createMiddleware } from '../server/http/index.ts'
+import { HttpServer, httpOptionsDefault, accessLog, CorsGuard } from '../server/http/index.ts'
 import type { HttpOptions } from '../server/http/index.ts'
 import type { AdapterStats } from '../server/metrics/index.ts'
 import { RedisServer, redisOptionsDefault } from '../server/redis/index.ts'
@@ -104,6 +104,11 @@ export async function openClientPorts(
     log,
     gate
   )
+  const { origins, advertisedHost, clientAddress, logLevel, hasAccessLog } = settings
+  const middleware = [
+    new CorsGuard(origins, [advertisedHost, clientAddress?.host ?? advertisedHost]),
+    ...(hasAccessLog || logLevel === 'debug' ? [accessLog(log, gate.log, hasAccessLog ? 'info' : 'debug')] : [])
+  ]
   const http = new HttpServer(
     api,
     {
@@ -120,7 +125,7 @@ export async function openClientPorts(
         : { newInvite: () => newInvite({ api, signatures, secret: settings.secret }) })
     },
     log,
-    createMiddleware(settings, log, gate.log),
+    middleware,
     redis,
     gate
   )

@@ -196,8 +196,9 @@ export abstract class BaseExchange implements OrderedRequest, ArrivingRequest, C
     return hasRate ? permit.countRequest(this.#readAtMs) : undefined
   }
 
-  addHeaders(...headers: Header[]): void {
-    this.#moreHeaders = [...(this.#moreHeaders ?? []), ...headers]
+  addHeader(name: string, value: Header): void {
+    this.#moreHeaders ??= []
+    this.#moreHeaders.push(name, value)
   }
 
   /** Passes the request through the middleware, and then runs `work`, unless the middleware rejects the request. */
@@ -435,7 +436,7 @@ export abstract class BaseExchange implements OrderedRequest, ArrivingRequest, C
     this.responseBytes = responseBytes
     this.connection.activeAtMs = performance.now()
     this.durationMs = this.connection.activeAtMs - this.#readAtMs
-    if (this.onTrace !== undefined) this.addHeaders('Server-Timing', serverTiming(this.#trace, this.durationMs))
+    if (this.onTrace !== undefined) this.addHeader('Server-Timing', serverTiming(this.#trace, this.durationMs))
     if (this.#moreHeaders !== undefined) response?.headers.push(...this.#moreHeaders)
     this.shared.middleware.notifyResponse(this)
     // Charge the request body and a successful response to the client. A streamed response (`response` is undefined)

@@ -24,8 +24,8 @@ import { dispatch, requiredPermissionOf } from './router.ts'
 import { paths } from './routes/index.ts'
 import type { HttpShared } from './shared.ts'
 import { respondToSocketError, endWithError, EVICTED, plainRejection } from './connection/socket-errors.ts'
-import { AccessControl } from './middleware/access-control.ts'
-import { ClusterGuard } from './middleware/cluster-guard.ts'
+import { accessControl } from './middleware/access-control.ts'
+import { clusterGuard } from './middleware/cluster-guard.ts'
 import { type Middleware, MiddlewareChain } from './middleware/hooks.ts'
 import { RequestCounter } from './middleware/request-counter.ts'
 import { CorsGuard } from './middleware/cors-guard.ts'
@@ -74,7 +74,7 @@ export class HttpServer {
   #closedCount = 0
 
   /**
-   * @param middleware for every request, in this order
+   * @param middleware for every request, in this order. The server appends that which must never be forgotten
    * @param other a second protocol on the same port. Its connections have to be closed before `stop` resolves
    * @param gate authenticates clients
    */
@@ -107,8 +107,8 @@ export class HttpServer {
       overviews: new OverviewFeed({ api, certificate: () => options.tls?.report(), log }),
       middleware: new MiddlewareChain([
         ...middleware,
-        new ClusterGuard(api, options.timeMs),
-        new AccessControl(gate, api, requiredPermissionOf),
+        clusterGuard(api, options.timeMs),
+        accessControl(gate, api, requiredPermissionOf),
         counts
       ]),
       counts,

@@ -1,7 +1,7 @@
 import { RateLimitedLogger } from '../../../src/server/access/index.ts'
 import { silentLogger } from '../../../src/base/index.ts'
 import type { Logger } from '../../../src/base/index.ts'
-import { AccessLog } from '../../../src/server/http/middleware/access-log.ts'
+import { accessLog } from '../../../src/server/http/middleware/access-log.ts'
 import { expect, suite } from '../../harness.ts'
 import { withAuth } from './fixture.ts'
 
@@ -47,7 +47,7 @@ suite('log lines that clients cause', ({ test }) => {
     const log = recording(lines)
     const options = {
       log,
-      middleware: [new AccessLog(log, new RateLimitedLogger(log), 'info')],
+      middleware: [accessLog(log, new RateLimitedLogger(log), 'info')],
       redis: { hasAccessLog: true }
     }
     return withAuth(options, async ({ grant, connect, send, audited }) => {
@@ -68,7 +68,7 @@ suite('log lines that clients cause', ({ test }) => {
     const log = recording(lines)
     const options = {
       log,
-      middleware: [new AccessLog(log, new RateLimitedLogger(log), 'info')],
+      middleware: [accessLog(log, new RateLimitedLogger(log), 'info')],
       redis: { hasAccessLog: true },
       quota: { requestsPerSecond: 2 }
     }

@@ -1,7 +1,7 @@
 import { RateLimitedLogger } from '../../../src/server/access/index.ts'
 import type { KvErrorDetail } from '../../../src/base/index.ts'
 import { CorsGuard, HttpServer, httpOptionsDefault } from '../../../src/server/http/index.ts'
-import { AccessLog } from '../../../src/server/http/middleware/access-log.ts'
+import { accessLog } from '../../../src/server/http/middleware/access-log.ts'
 import type { CompletedRequest, ArrivingRequest, Middleware } from '../../../src/server/http/middleware/hooks.ts'
 import { expect, suite } from '../../harness.ts'
 import { FakeNode } from './fake-node.ts'
@@ -17,7 +17,7 @@ class RecordingMiddleware implements Middleware {
   readonly durationsMs: number[] = []
 
   onRequest(request: ArrivingRequest): KvErrorDetail | undefined {
-    request.addHeaders('X-Planted', request.path)
+    request.addHeader('X-Planted', request.path)
     return request.header('authorization') === 'Bearer right'
       ? undefined
       : { code: 'origin_rejected', origin: 'nowhere' }
@@ -47,7 +47,7 @@ async function withMiddleware(body: (parts: Parts) => Promise<void>): Promise<vo
   const server = new HttpServer(node, { ...httpOptionsDefault, lingerMs: 50 }, log, [
     new CorsGuard([], []),
     planted,
-    new AccessLog(log, new RateLimitedLogger(log))
+    accessLog(log, new RateLimitedLogger(log), 'debug')
   ])
   const { port } = await server.listen('127.0.0.1', 0)
   try {

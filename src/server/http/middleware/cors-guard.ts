@@ -28,11 +28,8 @@ export class CorsGuard implements Middleware {
    */
   constructor(origins: readonly string[], hosts: readonly string[]) {
     this.#origins = new Set(origins)
-    this.#hosts = new Set(
-      [...hosts, ...origins.filter((origin) => /^https?:/.test(origin)).map((origin) => new URL(origin).hostname)].map(
-        (host) => host.toLowerCase()
-      )
-    )
+    const ofPages = origins.filter((origin) => /^https?:/.test(origin)).map((origin) => new URL(origin).hostname)
+    this.#hosts = new Set([...hosts, ...ofPages].map((host) => host.toLowerCase()))
   }
 
   onRequest(request: ArrivingRequest): KvErrorDetail | undefined {
@@ -50,31 +47,22 @@ export class CorsGuard implements Middleware {
    * the script may send.
    */
   #addCorsHeaders(request: ArrivingRequest, origin: string): void {
-    request.addHeaders(
-      'Access-Control-Allow-Origin',
-      origin,
-      'Access-Control-Expose-Headers',
-      READABLE_HEADERS,
-      'Vary',
-      'Origin'
-    )
+    request.addHeader('Access-Control-Allow-Origin', origin)
+    request.addHeader('Access-Control-Expose-Headers', READABLE_HEADERS)
+    request.addHeader('Vary', 'Origin')
     // Scripts need this header for requests with cookies, and `sendBeacon` always sends cookies. Only pages that are
     // listed by name get the header, not those allowed by `*`. GoKeyDB itself ignores cookies, but a proxy in front of
     // it may use them to authenticate visitors.
-    if (this.#origins.has(origin)) request.addHeaders('Access-Control-Allow-Credentials', 'true')
+    if (this.#origins.has(origin)) request.addHeader('Access-Control-Allow-Credentials', 'true')
     const method = request.header('access-control-request-method')
     if (request.method !== 'OPTIONS' || method === undefined) return
-    request.addHeaders(
-      'Access-Control-Allow-Methods',
-      method,
-      'Access-Control-Allow-Headers',
-      request.header('access-control-request-headers') ?? 'Content-Type',
-      'Access-Control-Max-Age',
-      PREFLIGHT_SECONDS
-    )
+    const headers = request.header('access-control-request-headers') ?? 'Content-Type'
+    request.addHeader('Access-Control-Allow-Methods', method)
+    request.addHeader('Access-Control-Allow-Headers', headers)
+    request.addHeader('Access-Control-Max-Age', PREFLIGHT_SECONDS)
     // Browsers request this permission before a page from the public internet may use a server in a private network.
     if (request.header('access-control-request-private-network') !== undefined)
-      request.addHeaders('Access-Control-Allow-Private-Network', 'true')
+      request.addHeader('Access-Control-Allow-Private-Network', 'true')
   }
 
   /**

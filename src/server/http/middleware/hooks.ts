@@ -35,11 +35,8 @@ export interface ArrivingRequest extends RequestInfo {
    * header that is not a `HeaderName`, add it to `meanings` in `src/server/http/fast/head.ts`.
    */
   header(name: HeaderName): string | undefined
-  /**
-   * Adds headers to the response, even if it is an error. The list is flat:
-   * `addHeaders('Vary', 'Origin', 'Retry-After', 1)`.
-   */
-  addHeaders(...headers: Header[]): void
+  /** Adds a header to the response, even if it is an error. */
+  addHeader(name: string, value: Header): void
 }
 
 /** A request whose response is decided. */

@@ -58,7 +58,7 @@ export const memberRoutes: Route[] = [
     responses: { 200: s.object({ members: s.array(memberSchema), routes: s.optional(routesSchema) }) },
     serve(exchange) {
       const { api } = exchange
-      exchange.addHeaders('X-Cluster-Time', timeMsOf(exchange))
+      exchange.addHeader('X-Cluster-Time', timeMsOf(exchange))
       if (hasQueryFlag(exchange.query, 'routes'))
         return exchange.report('routes', () => jsonBytes({ members: api.members(), routes: routesOf(api) }))
       if (!hasQueryFlag(exchange.query, 'verbose')) return exchange.report('members', () => membersJson(api.members()))

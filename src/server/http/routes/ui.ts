@@ -102,7 +102,7 @@ export const uiRoutes = (allPaths: () => readonly string[]): Route[] => [
     summary: 'The paths of a node that is ready; with `Accept: text/html`, the web UI',
     responses: { 200: s.object({ name: s.string(), ready: s.boolean(), paths: s.array(s.string()) }) },
     handle(exchange) {
-      exchange.addHeaders('Vary', 'Accept')
+      exchange.addHeader('Vary', 'Accept')
       if (wantsHtml(exchange)) serveUiFile(exchange, 'index.html')
       else if (exchange.api.readiness().ready)
         exchange.succeedJson(JSON.stringify({ name: 'GoKeyDB', ready: true, paths: allPaths() }))
