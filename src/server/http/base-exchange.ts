@@ -1,5 +1,5 @@
-import { type Caller, ANONYMOUS, type ClientUsage } from '../access/index.ts'
-import { AssertionError, type KvErrorDetail, overloaded, parseBoolean } from '../../base/index.ts'
+import { type Caller, ANONYMOUS, type ClientUsage, redactSecrets } from '../access/index.ts'
+import { AssertionError, type KvErrorDetail, overloaded, parseBoolean, stackOf } from '../../base/index.ts'
 import type { NodeApi, RequestTrace, Failed } from '../../ports/index.ts'
 import type { Connection } from './connection/connections.ts'
 import { errorText, statusByCode } from './response/error-status.ts'
@@ -13,17 +13,16 @@ import {
   bodiesOverloaded,
   errorHeaders,
   jsonHeaders,
-  logUnexpected,
   noHeaders,
   readJsonHeaders,
-  requestsOverloaded,
-  unexpected
+  requestsOverloaded
 } from './response/reply.ts'
 import type { CompletedRequest, ArrivingRequest } from './middleware/hooks.ts'
 import type { OrderedRequest } from './connection/pipeline-sequencer.ts'
 import type { HeaderName } from './fast/head.ts'
 import { serverTiming } from './response/server-timing.ts'
 import type { HttpShared } from './shared.ts'
+import { quote } from './request/request-error.ts'
 
 /**
  * One body counts as at most this share of the limit on all bodies. So the largest body fits on a node with little
@@ -454,9 +453,10 @@ export abstract class BaseExchange implements OrderedRequest, ArrivingRequest, C
   }
 
   #onException(thrown: unknown): void {
-    logUnexpected(this.shared.log, thrown, this.method, this.url)
+    const url = quote(redactSecrets(this.url))
+    this.shared.log.error('an http request failed', { method: this.method, url, error: stackOf(thrown) })
     if (this.#settled) this.connection.socket.destroy()
-    else this.fail(unexpected)
+    else this.fail({ code: 'internal', reason: 'unexpected; the log of this node says more' })
     if (thrown instanceof AssertionError) throw thrown
   }
 }

@@ -111,7 +111,7 @@ export function formRoute<Given extends Fields>({
     ...declaration,
     body: { content: { [FORM]: object(fields, undefined, example) } },
     serve(exchange) {
-      const error = validateFormat('form', exchange.header('content-type'), exchange.header('content-encoding'))
+      const error = validateFormat('form', exchange)
       if (error !== undefined) return exchange.fail(error.detail)
       exchange.withBody(sizeBytesMax, (body) => {
         reader.fromForm(exchange, Buffer.concat([queryBytes(`${exchange.query}&`), body]), (input) => {

@@ -93,8 +93,8 @@ function endOfPlain(form: Buffer, start: number): number {
 }
 
 function findField(form: Buffer, start: number, end: number, fields: FormFields): number | RequestError {
-  const plain = indexOfName(form, start, end, fields)
-  if (plain >= 0) return plain
+  for (let index = 0; index < fields.nameBytes.length; index++)
+    if (isAt(form, start, end, fields.nameBytes[index]!)) return index
   const decoded = unescapeForm(form.subarray(start, end), 'field name')
   if (decoded instanceof RequestError) return decoded
   return fieldIndex(decoded.toString('utf8'), fields)
@@ -103,13 +103,6 @@ function findField(form: Buffer, start: number, end: number, fields: FormFields)
 export function fieldIndex(name: string, { names }: FormFields): number | RequestError {
   const index = names.indexOf(name)
   return index >= 0 ? index : badRequest(name, `is not a field of this request; known here: ${names.join(', ')}`)
-}
-
-function indexOfName(bytes: Buffer, start: number, end: number, fields: FormFields): number {
-  for (let index = 0; index < fields.nameBytes.length; index++) {
-    if (isAt(bytes, start, end, fields.nameBytes[index]!)) return index
-  }
-  return -1
 }
 
 function isAt(bytes: Buffer, start: number, end: number, name: Buffer): boolean {

@@ -38,7 +38,7 @@ export function withJsonBody<Parsed>(
   use: (parsed: Parsed) => void
 ): void {
   const contentType = exchange.header('content-type')
-  const error = validateFormat('json', contentType, exchange.header('content-encoding'))
+  const error = validateFormat('json', exchange)
   if (error !== undefined) return exchange.fail(error.detail)
   exchange.withBody(sizeBytesMax, (body) => {
     const parsed = validateCharset(contentType, 'json', body) ?? parse(body)
@@ -75,7 +75,8 @@ export function parseJsonFields(body: Buffer, known: FormFields): Array<Buffer |
   const values: Array<Buffer | undefined> = []
   for (const name of known.names) {
     const value = fields[name]
-    const bytes = textBytes(name, typeof value === 'number' || typeof value === 'boolean' ? String(value) : value)
+    const text = typeof value === 'number' || typeof value === 'boolean' ? String(value) : value
+    const bytes = encodedBytes(name, text, '', undefined)
     if (bytes instanceof RequestError) return bytes
     values.push(bytes)
   }
@@ -106,8 +107,17 @@ export function encodedBytes(
   encodingField: string,
   encoding: unknown
 ): Buffer | undefined | RequestError {
-  if (encoding === undefined) return textBytes(field, text)
-  return encoding === 'base64' ? base64Bytes(field, text) : badRequest(encodingField, 'must be "base64" or absent')
+  if (encoding !== undefined && encoding !== 'base64') return badRequest(encodingField, 'must be "base64" or absent')
+  if (text === undefined) return undefined
+  if (typeof text !== 'string') return badRequest(field, 'must be a string')
+  // `Buffer.from` would silently replace a lone surrogate.
+  if (encoding === undefined)
+    return text.isWellFormed() ? Buffer.from(text) : badRequest(field, 'has a lone surrogate, which is no text')
+  const bytes = Buffer.from(text, 'base64')
+  // `Buffer.from` skips invalid characters, so the text is validated by encoding the bytes again and comparing.
+  return bytes.toString('base64') === text
+    ? bytes
+    : badRequest(field, 'is not base64 (RFC 4648 section 4, with padding)')
 }
 
 function parseObject(body: Buffer, known: readonly string[]): JsonFields | RequestError {
@@ -225,23 +235,4 @@ function endOfString(body: Buffer, start: number): number {
     if (backslashes % 2 === 0) return quote + 1
     from = quote + 1
   }
-}
-
-/**
- * Encodes a field as UTF-8. Rejects lone surrogates, which have no encoding: `Buffer.from` would silently replace them.
- */
-function textBytes(field: string, text: unknown): Buffer | undefined | RequestError {
-  if (text === undefined) return undefined
-  if (typeof text !== 'string') return badRequest(field, 'must be a string')
-  return text.isWellFormed() ? Buffer.from(text) : badRequest(field, 'has a lone surrogate, which is no text')
-}
-
-function base64Bytes(field: string, text: unknown): Buffer | undefined | RequestError {
-  if (text === undefined) return undefined
-  if (typeof text !== 'string') return badRequest(field, 'must be a string')
-  const bytes = Buffer.from(text, 'base64')
-  // `Buffer.from` skips invalid characters, so the text is validated by encoding the bytes again and comparing.
-  return bytes.toString('base64') === text
-    ? bytes
-    : badRequest(field, 'is not base64 (RFC 4648 section 4, with padding)')
 }

@@ -6,9 +6,18 @@ export type BodyFormat = 'form' | 'json' | 'multipart'
 export const FORM = 'application/x-www-form-urlencoded'
 const JSON_TYPE = 'application/json'
 const MULTIPART = 'multipart/form-data'
+const FORMATS = new Map(
+  Object.entries({ '': 'form', [FORM]: 'form', [JSON_TYPE]: 'json', [MULTIPART]: 'multipart' } as const)
+)
 const EXPECTED = `the header "Content-Type: ${FORM}", or ${JSON_TYPE}, in UTF-8`
 /** Media ranges in `Accept` that request a key's raw value instead of JSON, whether the value is text or binary. */
 const RAW_RANGES = ['*/*', 'application/*', 'application/octet-stream', 'text/*', 'text/plain']
+
+interface HasHeaders {
+  header(name: 'accept' | 'content-type' | 'content-encoding'): string | undefined
+}
+
+const mediaTypeOf = (contentType: string): string => contentType.split(';', 1)[0]!.trim().toLowerCase()
 
 /**
  * The format that the headers announce. Without a `Content-Type` it is a form, which is what `curl -d` sends. Charsets
@@ -22,17 +31,7 @@ export function bodyFormat(
   if (error !== undefined) return error
   if (contentType === undefined || contentType === FORM) return 'form'
   if (contentType === JSON_TYPE) return 'json'
-  switch (contentType.split(';', 1)[0]?.trim().toLowerCase()) {
-    case '':
-    case FORM:
-      return 'form'
-    case JSON_TYPE:
-      return 'json'
-    case MULTIPART:
-      return 'multipart'
-    default:
-      return unsupported(contentType, EXPECTED)
-  }
+  return FORMATS.get(mediaTypeOf(contentType)) ?? unsupported(contentType, EXPECTED)
 }
 
 /**
@@ -41,18 +40,13 @@ export function bodyFormat(
 const DEFAULT_TYPES = ['', FORM, 'text/plain']
 
 /** Validates the `Content-Type` and `Content-Encoding` of a request to a route that accepts only one body format. */
-export function validateFormat(
-  format: 'form' | 'json',
-  contentType: string | undefined,
-  contentEncoding: string | undefined
-): RequestError | undefined {
+export function validateFormat(format: 'form' | 'json', request: HasHeaders): RequestError | undefined {
   const expected = format === 'json' ? JSON_TYPE : FORM
-  if (contentType !== undefined && contentType !== expected) {
-    const type = contentType.split(';', 1)[0]?.trim().toLowerCase() ?? ''
-    if (type !== expected && !DEFAULT_TYPES.includes(type))
-      return unsupported(contentType, `the header "Content-Type: ${expected}"`)
-  }
-  return validateEncoding(contentEncoding)
+  const contentType = request.header('content-type') ?? expected
+  const type = contentType === expected ? expected : mediaTypeOf(contentType)
+  if (type !== expected && !DEFAULT_TYPES.includes(type))
+    return unsupported(contentType, `the header "Content-Type: ${expected}"`)
+  return validateEncoding(request.header('content-encoding'))
 }
 
 /** Rejects a compressed body. */
@@ -92,9 +86,7 @@ export function hasOtherCharset(parameters: readonly string[]): boolean {
 }
 
 /** Returns the format of a request's body, according to its headers. Unlike `bodyFormat`, it rejects multipart. */
-export function formatOf(request: {
-  header: (name: 'content-type' | 'content-encoding') => string | undefined
-}): Exclude<BodyFormat, 'multipart'> | RequestError {
+export function formatOf(request: HasHeaders): Exclude<BodyFormat, 'multipart'> | RequestError {
   const format = bodyFormat(request.header('content-type'), request.header('content-encoding'))
   return format === 'multipart' ? unsupported(MULTIPART, EXPECTED) : format
 }
@@ -134,5 +126,5 @@ function weight(parameters: readonly string[]): number {
  * `HttpURLConnection` also begins with HTML, but must not count, because health checks use that client. It is
  * recognized by the `image/gif` that follows.
  */
-export const wantsHtml = (request: { header: (name: 'accept') => string | undefined }): boolean =>
+export const wantsHtml = (request: HasHeaders): boolean =>
   /^text\/html\b(?!, image\/gif)/i.test(request.header('accept') ?? '')

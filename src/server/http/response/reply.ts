@@ -1,8 +1,6 @@
-import type { KvErrorDetail, Logger } from '../../../base/index.ts'
-import { overloaded, stackOf } from '../../../base/index.ts'
-import { redactSecrets } from '../../access/index.ts'
+import type { KvErrorDetail } from '../../../base/index.ts'
+import { overloaded } from '../../../base/index.ts'
 import { retryAfterSeconds } from './error-status.ts'
-import { quote } from '../request/request-error.ts'
 
 /**
  * An element of a flat list of headers, in which each value follows its name. `writeHead` is fastest with such a list.
@@ -69,9 +67,6 @@ export function errorHeaders(detail: KvErrorDetail, text: string, more: readonly
   return headers
 }
 
-/** The error that a client gets if this program has a bug. */
-export const unexpected: KvErrorDetail = { code: 'internal', reason: 'unexpected; the log of this node says more' }
-
 /** The error of a node that cannot serve requests about its cluster yet. */
 export const withoutCluster: KvErrorDetail = { code: 'not_ready', reason: 'it belongs to no cluster yet' }
 
@@ -85,11 +80,3 @@ export const bodiesOverloaded = overloaded('too many bytes of request bodies at 
 
 /** The error for when the server already holds too many bytes of large responses. */
 export const responsesOverloaded = overloaded('too many response bytes at once')
-
-/**
- * Logs an exception that was thrown while a request was handled. It is a bug of this program, never the client's fault.
- */
-export function logUnexpected(log: Logger, thrown: unknown, method: string, url: string): void {
-  const error = stackOf(thrown)
-  log.error('an http request failed', { method, url: quote(redactSecrets(url)), error })
-}

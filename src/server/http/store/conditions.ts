@@ -86,8 +86,7 @@ export function parseIdempotencyKey(exchange: BaseExchange): Buffer | undefined 
  */
 export function rejectConditions(exchange: BaseExchange, instead: string): RequestError | undefined {
   if (!exchange.hasTerms) return undefined
-  if (exchange.header('if-match') !== undefined) return badRequest('If-Match', `has no meaning here; ${instead}`)
-  return exchange.header('if-none-match') === undefined
-    ? undefined
-    : badRequest('If-None-Match', `has no meaning here; ${instead}`)
+  const name = exchange.header('if-match') === undefined ? 'If-None-Match' : 'If-Match'
+  const given = exchange.header('if-match') ?? exchange.header('if-none-match')
+  return given === undefined ? undefined : badRequest(name, `has no meaning here; ${instead}`)
 }

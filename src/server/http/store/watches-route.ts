@@ -63,7 +63,7 @@ export const watchesRoutes: Route[] = [
       200: s.object({ applied: s.boolean('If false, repeat the update until the stream confirms it with `updated`.') })
     },
     serve(exchange) {
-      const error = validateFormat('json', exchange.header('content-type'), exchange.header('content-encoding'))
+      const error = validateFormat('json', exchange)
       if (error !== undefined) return exchange.fail(error.detail)
       exchange.withBody(WATCH_UPDATE_BYTES_MAX, (body) => {
         const update = parseUpdate(body)
