@@ -1,6 +1,7 @@
 import { countText } from '../base/index.ts'
 import type { Finding, Health, SurveyedMember } from '../ports/index.ts'
 import { formatRoughDuration } from './words.ts'
+import { warning } from './finding.ts'
 
 /** Two points may fail, and the next may take a minute. `docs/monitoring/alerts.yml` has the same limit. */
 export const isBackupOverdue = ({ ageMs, everyMs }: NonNullable<SurveyedMember['backup']>): boolean =>
@@ -11,7 +12,7 @@ export function* backupFindings(verdicts: readonly boolean[]): Iterable<Finding>
   if (verdicts.length === 0 || verdicts.includes(false)) return
   const next =
     'See that the backup runs (docs/how-to/backup.md). If it was ended on purpose, run "gokeydb del gokeydb:backup --db 65535".'
-  yield { code: 'backup_overdue', severity: 'warning', what: 'The continuous backup is overdue.', next }
+  yield warning('backup_overdue', { what: 'The continuous backup is overdue.', next })
 }
 
 /** Adds the age of the newest point to a single response. In the overview, each change of it would be an event. */

@@ -19,6 +19,7 @@ import { QuorumCalculator, healthOf } from './quorum-calculator.ts'
 import { timeFindings } from './time-findings.ts'
 import { toSentence } from './words.ts'
 import { ZoneToleranceEvaluator } from './zone-tolerance-evaluator.ts'
+import { warning } from './finding.ts'
 
 /** The summary repeats at most this many findings. */
 const SUMMARY_FINDINGS_MAX = 2
@@ -165,34 +166,28 @@ function* ownFindings({ status, state, certificate }: Facts): Iterable<Finding> 
     }
   }
   if (certificate?.warning !== undefined) {
-    yield {
-      code: 'certificate',
-      severity: 'warning',
+    yield warning('certificate', {
       what: `The TLS certificate of ${status.name} needs attention.`,
       next: toSentence(certificate.warning)
-    }
+    })
   }
   if (certificate?.reloadError !== undefined) {
-    yield {
-      code: 'certificate_reload',
-      severity: 'warning',
+    yield warning('certificate_reload', {
       what: `${status.name} cannot use its changed TLS files, and keeps the old ones.`,
       next: toSentence(certificate.reloadError)
-    }
+    })
   }
 }
 
 function* planFindings({ planWaitsFor }: Facts, { plan }: ClusterState): Iterable<Finding> {
   if (plan === undefined || planWaitsFor === '' || !isPlanActive(plan)) return
-  yield {
-    code: 'plan_stalled',
-    severity: 'warning',
+  yield warning('plan_stalled', {
     what: `The change from ${plan.from} to ${countText(plan.to, 'partition')} is held up: ${planWaitsFor}.`,
     next:
       plan.state === 'running'
         ? `It continues when that is resolved${plan.automatic === true ? '' : ', and is reverted if that takes too long (by default ten minutes)'}.`
         : 'It is being reverted, which continues when that is resolved.'
-  }
+  })
 }
 
 /**

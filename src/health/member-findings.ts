@@ -4,6 +4,7 @@ import { REPEATED_LIMIT_ERRORS } from './facts.ts'
 import type { Facts } from './facts.ts'
 import { type QuorumCalculator, healthOf, isWorking } from './quorum-calculator.ts'
 import { pluralize, formatList, formatRoughDuration, toSentence } from './words.ts'
+import { critical, warning } from './finding.ts'
 
 /**
  * A member's clock gets a finding if it is this many seconds off the cluster's time. The node's own log warns at the
@@ -18,7 +19,6 @@ const are = (members: ReadonlyArray<{ readonly name: string }>): string =>
 const have = (members: ReadonlyArray<{ readonly name: string }>): string =>
   `${namesOf(members)} ${pluralize(members, 'has', 'have')}`
 const them = (members: readonly unknown[]): string => pluralize(members, 'it', 'them')
-const warning = (code: string, what: string, next: string): Finding => ({ code, severity: 'warning', what, next })
 
 /** The health report's findings about members that are not running, or whose access to the cluster was revoked. */
 export function* presenceFindings(state: ClusterState, votes: QuorumCalculator): Iterable<Finding> {
@@ -27,38 +27,38 @@ export function* presenceFindings(state: ClusterState, votes: QuorumCalculator):
   const [dead = [], stopped = [], unknown = [], suspect = []] = (['dead', 'left', 'unknown', 'suspect'] as const).map(
     (health) => joined.filter((member) => healthOf(member) === health)
   )
-  if (dead.length > 0) yield warning('member_dead', `${are(dead)} dead.`, replacement(dead, state, votes))
+  if (dead.length > 0)
+    yield warning('member_dead', { what: `${are(dead)} dead.`, next: replacement(dead, state, votes) })
   if (stopped.length > 0)
-    yield warning('member_stopped', `${have(stopped)} been stopped.`, replacement(stopped, state, votes))
+    yield warning('member_stopped', {
+      what: `${have(stopped)} been stopped.`,
+      next: replacement(stopped, state, votes)
+    })
   if (unknown.length > 0) {
-    yield warning(
-      'member_unknown',
-      `${have(unknown)} not been heard from since this node started.`,
-      `Start ${them(unknown)}, or find out with "gokeydb doctor" what is in the way.`
-    )
+    yield warning('member_unknown', {
+      what: `${have(unknown)} not been heard from since this node started.`,
+      next: `Start ${them(unknown)}, or find out with "gokeydb doctor" what is in the way.`
+    })
   }
   const awaited = staying.filter(({ hasJoined }) => !hasJoined)
   if (awaited.length > 0) {
-    yield warning(
-      'member_not_joined',
-      `${have(awaited)} not joined yet.`,
-      `Start ${them(awaited)} with the cluster's configuration file. A node that takes the place of a lost one needs an empty data directory.`
-    )
+    yield warning('member_not_joined', {
+      what: `${have(awaited)} not joined yet.`,
+      next: `Start ${them(awaited)} with the cluster's configuration file. A node that takes the place of a lost one needs an empty data directory.`
+    })
   }
   if (suspect.length > 0) {
-    yield warning(
-      'member_suspect',
-      `${namesOf(suspect)} ${pluralize(suspect, 'does', 'do')} not respond.`,
-      'A member that stays silent for some more seconds is declared dead.'
-    )
+    yield warning('member_suspect', {
+      what: `${namesOf(suspect)} ${pluralize(suspect, 'does', 'do')} not respond.`,
+      next: 'A member that stays silent for some more seconds is declared dead.'
+    })
   }
   const leaving = state.members.filter((member) => (member.leaving && !member.running) || member.revoked)
   if (leaving.length > 0) {
-    yield warning(
-      'member_leaving',
-      `${are(leaving)} leaving the cluster.`,
-      'The replicas move to other nodes first. If that does not end, "gokeydb members" says what it waits for.'
-    )
+    yield warning('member_leaving', {
+      what: `${are(leaving)} leaving the cluster.`,
+      next: 'The replicas move to other nodes first. If that does not end, "gokeydb members" says what it waits for.'
+    })
   }
 }
 
@@ -96,58 +96,51 @@ export function* conditionFindings({ surveyed }: Facts, state: ClusterState): It
   const reported = surveyed.filter(({ name }) => running.has(name))
   const hanging = state.members.filter((member) => member.running && member.diskHangs)
   if (hanging.length > 0)
-    yield warning(
-      'disk_hangs',
-      `${have(hanging)} a disk that does not finish its writes.`,
-      "Other nodes take over as masters. Check the disk and the kernel's log."
-    )
+    yield warning('disk_hangs', {
+      what: `${have(hanging)} a disk that does not finish its writes.`,
+      next: "Other nodes take over as masters. Check the disk and the kernel's log."
+    })
   const full = reported.filter(({ freeSpace }) => freeSpace === 'none')
   if (full.length > 0)
-    yield warning(
-      'disk_full',
-      `${have(full)} a full disk.`,
-      'The replicas there fall behind. Free disk space, or add nodes.'
-    )
+    yield warning('disk_full', {
+      what: `${have(full)} a full disk.`,
+      next: 'The replicas there fall behind. Free disk space, or add nodes.'
+    })
   const short = reported.filter(({ freeSpace }) => freeSpace === 'short')
   if (short.length > 0)
-    yield warning(
-      'disk_short',
-      `${are(short)} down to the reserve of disk space.`,
-      'No new values are stored there. Free disk space, delete keys, or add nodes.'
-    )
+    yield warning('disk_short', {
+      what: `${are(short)} down to the reserve of disk space.`,
+      next: 'No new values are stored there. Free disk space, delete keys, or add nodes.'
+    })
   const limited = reported.filter(({ limitErrors = 0 }) => limitErrors > 0)
   if (limited.reduce((sum, { limitErrors = 0 }) => sum + limitErrors, 0) >= REPEATED_LIMIT_ERRORS)
-    yield warning(
-      'limits_exceeded',
-      `Redis commands at ${namesOf(limited)} have repeatedly exceeded a limit in the last ten minutes.`,
-      'An application may be stuck on a call that cannot succeed. Its LIMIT error names the limit (docs/reference/redis.md).'
-    )
+    yield warning('limits_exceeded', {
+      what: `Redis commands at ${namesOf(limited)} have repeatedly exceeded a limit in the last ten minutes.`,
+      next: 'An application may be stuck on a call that cannot succeed. Its LIMIT error names the limit (docs/reference/redis.md).'
+    })
   const unready = reported.filter(({ name, ready, isNew }) => ready === false && isNew !== true && others.has(name))
   if (unready.length > 0) {
-    yield warning(
-      'member_not_ready',
-      `${are(unready)} not ready for requests.`,
-      `That is normal for a moment after a start. If it lasts, a disk may have failed: "gokeydb check" on ${them(unready)} says why.`
-    )
+    yield warning('member_not_ready', {
+      what: `${are(unready)} not ready for requests.`,
+      next: `That is normal for a moment after a start. If it lasts, a disk may have failed: "gokeydb check" on ${them(unready)} says why.`
+    })
   }
   const silent = reported.filter(({ name, response }) => response === 'silent' && others.has(name))
   if (silent.length > 0)
-    yield warning(
-      'member_silent',
-      `${namesOf(silent)} did not respond within a second.`,
-      'The process may be frozen or overloaded. If it stays silent, it is declared dead.'
-    )
+    yield warning('member_silent', {
+      what: `${namesOf(silent)} did not respond within a second.`,
+      next: 'The process may be frozen or overloaded. If it stays silent, it is declared dead.'
+    })
   const pairs = new Set(
     reported.flatMap(({ name, cannotReach = [] }) =>
       cannotReach.filter((other) => running.has(other)).map((other) => [name, other].sort().join('–'))
     )
   )
   if (pairs.size > 0) {
-    yield warning(
-      'members_separated',
-      `Some members run but cannot connect to each other: ${formatList([...pairs].sort())}.`,
-      'Check the firewalls between them, and the addresses that they announce.'
-    )
+    yield warning('members_separated', {
+      what: `Some members run but cannot connect to each other: ${formatList([...pairs].sort())}.`,
+      next: 'Check the firewalls between them, and the addresses that they announce.'
+    })
   }
 }
 
@@ -176,11 +169,10 @@ export function* addressFindings({ surveyed }: Facts, { members }: ClusterState)
     })
     const shared = [...Map.groupBy(advertised, ({ place }) => place).values()].filter((group) => group.length > 1)
     if (shared.length === 0) continue
-    yield warning(
-      code,
-      `${namesOf(shared.flat())} advertise the same address to ${clients}: ${formatList(shared.map(([first]) => first!.address))}.`,
-      `Clients cannot reach a particular node, so their requests are forwarded, and they may not fail over. Give each node its own ${flag}, not that of a load balancer.`
-    )
+    yield warning(code, {
+      what: `${namesOf(shared.flat())} advertise the same address to ${clients}: ${formatList(shared.map(([first]) => first!.address))}.`,
+      next: `Clients cannot reach a particular node, so their requests are forwarded, and they may not fail over. Give each node its own ${flag}, not that of a load balancer.`
+    })
   }
 }
 
@@ -193,29 +185,26 @@ export function* agreementFindings(
     Math.abs(ahead) < CLOCK_FAR_SECONDS ? [] : `${name} (${Math.abs(ahead)} s ${ahead > 0 ? 'ahead' : 'behind'})`
   )
   if (far.length > 0) {
-    yield warning(
-      'clock_skew',
-      `The clock is off on ${formatList(far)}.`,
-      'Set the clocks, for instance with NTP. Keys expire by the time of the majority, and late if no majority agrees.'
-    )
+    yield warning('clock_skew', {
+      what: `The clock is off on ${formatList(far)}.`,
+      next: 'Set the clocks, for instance with NTP. Keys expire by the time of the majority, and late if no majority agrees.'
+    })
   }
   const versions = [...new Set(surveyed.flatMap(({ version }) => version ?? []))].sort()
   if (versions.length > 1) {
     const groups = versions.map(
       (version) => `${version} (${namesOf(surveyed.filter((member) => member.version === version))})`
     )
-    yield warning(
-      'mixed_versions',
-      `The members run different versions: ${formatList(groups)}.`,
-      'Finish the upgrade, one node at a time (docs/how-to/upgrade.md).'
-    )
+    yield warning('mixed_versions', {
+      what: `The members run different versions: ${formatList(groups)}.`,
+      next: 'Finish the upgrade, one node at a time (docs/how-to/upgrade.md).'
+    })
   }
   if (clusterVersion.heldBackBy.length > 0) {
-    yield warning(
-      'cluster_version_held_back',
-      `The cluster version stays at ${clusterVersion.current} of ${clusterVersion.known} because of ${namesOf(clusterVersion.heldBackBy)}.`,
-      toSentence(clusterVersion.advice ?? 'see docs/how-to/upgrade.md')
-    )
+    yield warning('cluster_version_held_back', {
+      what: `The cluster version stays at ${clusterVersion.current} of ${clusterVersion.known} because of ${namesOf(clusterVersion.heldBackBy)}.`,
+      next: toSentence(clusterVersion.advice ?? 'see docs/how-to/upgrade.md')
+    })
   }
 }
 
@@ -228,10 +217,8 @@ export function* otherClusterFindings({ status }: Facts, { members, otherCluster
     )
     return `another has ${countText(memberCount, 'member')} (${nodes.length < memberCount ? 'among them ' : ''}${met})`
   })
-  yield {
-    code: 'two_clusters',
-    severity: 'critical',
+  yield critical('two_clusters', {
     what: `There are ${otherClusters.length + 1} clusters named "${status.clusterName}", each with its own data: this one has ${countText(members.length, 'member')} (${namesOf(members)}), ${others.join(', ')}. Keep one, and let the other nodes join it with empty data directories.`,
     next: 'Nothing is merged or deleted by itself. Send all clients to one cluster. Save what you need from the other, stop its nodes, move their data directories away, and start them with --join. Clusters that are meant to be separate need different secrets (docs/how-to/health-checks.md).'
-  }
+  })
 }

@@ -2,6 +2,7 @@ import { countText } from '../base/index.ts'
 import type { ClusterState, Finding, OverviewMember } from '../ports/index.ts'
 import type { Facts } from './facts.ts'
 import { pluralize, formatList } from './words.ts'
+import { warning } from './finding.ts'
 
 type Progress = NonNullable<OverviewMember['replicaTransfer']>
 
@@ -51,12 +52,10 @@ export class ReplicaMoveSummary {
 
   *findings(): Iterable<Finding> {
     if (!this.#isStalled) return
-    yield {
-      code: 'replica_transfer_stalled',
-      severity: 'warning',
+    yield warning('replica_transfer_stalled', {
       what: `No progress for a minute or more: ${this.#clauses.join('; ')}.`,
       next: '"gokeydb members" says what the cluster waits for. Look for full disks and blocked connections, and for "snapshot" in the logs.'
-    }
+    })
   }
 
   get #clauses(): string[] {

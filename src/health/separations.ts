@@ -6,6 +6,7 @@ import type { ClusterState, Finding, PartitionState } from '../ports/index.ts'
 import type { Facts } from './facts.ts'
 import { QuorumCalculator } from './quorum-calculator.ts'
 import { pluralize, formatList } from './words.ts'
+import { warning } from './finding.ts'
 
 const unreachedBy = ({ surveyed }: Facts, member: string | undefined): readonly string[] =>
   surveyed.find(({ name }) => name === member)?.cannotReach ?? []
@@ -58,10 +59,8 @@ export function* relayFindings({ relayed }: ClusterState): Iterable<Finding> {
   if (exposed.length === 0) return
   const relays = [...new Set(exposed.flatMap(({ possibleRelays }) => possibleRelays))].sort()
   const pairs = exposed.map(({ members }) => members.toSorted().join('–')).sort()
-  yield {
-    code: 'single_relay',
-    severity: 'warning',
+  yield warning('single_relay', {
     what: `${formatList(relays)} must not fail: ${pluralize(relays, 'it is the only relay', 'each is the only relay')} between members that cannot connect directly (${formatList(pairs)}). Add a second node that all can reach.`,
     next: 'A hidden node becomes one if its router forwards the peer port, and it is given that address with --announce.'
-  }
+  })
 }

@@ -3,6 +3,7 @@ import type { ClusterState, Finding, GroupState, MemberState, ZoneReport } from 
 import type { Facts } from './facts.ts'
 import { isWorking, type QuorumCalculator } from './quorum-calculator.ts'
 import { pluralize, formatList, partitionsText } from './words.ts'
+import { warning } from './finding.ts'
 
 /**
  * The number of zones needed to survive the loss of any one. With fewer, some zone has at least half of a group's
@@ -86,16 +87,14 @@ export class ZoneToleranceEvaluator {
     const staying = this.#state.members.filter(({ hasJoined, leaving }) => hasJoined && !leaving)
     const needed = this.reports.filter(({ mayFail }) => mayFail === false).map(({ name }) => name)
     if (needed.length > 0 && this.reports.length > 1 && !this.#isBroken)
-      yield { code: `${this.#level}_needed`, severity: 'warning', what: this.#lossText(needed), next: this.#remedy() }
+      yield warning(`${this.#level}_needed`, { what: this.#lossText(needed), next: this.#remedy() })
     if (this.#level === 'machine') return
     const without = staying.filter(({ zone }) => zone === undefined).map(({ name }) => name)
     if (without.length > 0 && without.length < staying.length) {
-      yield {
-        code: 'zone_missing',
-        severity: 'warning',
+      yield warning('zone_missing', {
         what: `${formatList(without)} ${pluralize(without, 'has', 'have')} no zone, unlike the other members.`,
         next: `A member without a zone counts as the only one in its zone, which may be wrong. Restart it with --zone ${GUIDE}.`
-      }
+      })
     }
     yield* preferenceFindings(staying, this.#state.preferredZone)
   }
@@ -137,19 +136,15 @@ function* preferenceFindings(members: readonly MemberState[], preferred: string 
   if (preferred === undefined) return
   const others = members.filter(({ preferredZone = preferred }) => preferredZone !== preferred)
   if (others.length > 0) {
-    yield {
-      code: 'zone_preferences_differ',
-      severity: 'warning',
+    yield warning('zone_preferences_differ', {
       what: `The cluster prefers zone ${preferred}, but ${formatList(others.map(({ name, preferredZone }) => `${name} prefers ${preferredZone}`))}.`,
       next: 'The zone that most members name counts, and in a tie the first by name. Restart the others with the same --prefer-zone, or without one.'
-    }
+    })
   }
   if (!members.some(({ zone }) => zone === preferred)) {
-    yield {
-      code: 'preferred_zone_empty',
-      severity: 'warning',
+    yield warning('preferred_zone_empty', {
       what: `No member is in the preferred zone ${preferred}.`,
       next: 'Masters are spread over all members. Compare --prefer-zone with the zones in "gokeydb members".'
-    }
+    })
   }
 }
