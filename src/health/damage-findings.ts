@@ -1,7 +1,7 @@
 import type { ClusterState, Finding, PartitionState } from '../ports/index.ts'
 import type { Facts, SurveyedFacts } from './facts.ts'
-import { pluralize, formatList, partitionsText, formatRoughDuration, toSentence } from './words.ts'
-import { critical, warning } from './finding.ts'
+import { pluralize, formatList, formatRoughDuration, toSentence } from './words.ts'
+import { critical, warning, affected, namesIn } from './finding.ts'
 
 /** A scrub is overdue at twice its period plus this many ms. docs/monitoring/alerts.yml has the same rule. */
 const OVERDUE_SLACK_MS = 3_600_000
@@ -10,23 +10,16 @@ const GUIDE = '(docs/how-to/data-corruption.md)'
 type Kind = keyof NonNullable<SurveyedFacts['faults']>
 
 /** Findings about replicas that are not intact, and about members whose scrub is overdue. */
-export function* damageFindings({ surveyed }: Facts, { members, partitions }: ClusterState): Iterable<Finding> {
-  const running = new Set(members.flatMap((member) => (member.running ? member.name : [])))
+export function* damageFindings({ surveyed }: Facts, state: ClusterState): Iterable<Finding> {
+  const running = new Set(state.members.flatMap((member) => (member.running ? member.name : [])))
   const reported = surveyed.filter(({ name }) => running.has(name))
   const faulty = reported.filter(({ faults }) => faults !== undefined)
   const having = (kind: Kind, { id }: PartitionState): string[] =>
     faulty.flatMap(({ name, faults }) => (faults?.[kind].some((each) => each === id) === true ? name : []))
   /** The partitions with this kind of fault, and the members whose replicas have it. */
   const where = (kind: Kind, isMeant: (partition: PartitionState) => boolean = () => true) => {
-    const found = [...partitions.entries()].filter(([, each]) => having(kind, each).length > 0 && isMeant(each))
-    if (found.length === 0) return undefined
-    return {
-      names: [...new Set(found.flatMap(([, each]) => having(kind, each)))].sort(),
-      text: partitionsText(
-        found.map(([position]) => position),
-        partitions.length
-      )
-    }
+    const found = affected(state, (each) => having(kind, each).length > 0 && isMeant(each))
+    return found && { names: namesIn(found.partitions, (each) => having(kind, each)), text: found.text }
   }
   const hasTrustedReplica = (partition: PartitionState): boolean => {
     const doubted = [...having('differing', partition), ...having('damaged', partition)]

@@ -121,12 +121,9 @@ function membersOf(
   partitions: readonly OverviewPartition[],
   moves: ReplicaMoveSummary
 ): OverviewMember[] {
-  const masters = new Map<string | undefined, number>()
-  const slaves = new Map<string | undefined, number>()
-  for (const partition of partitions) {
-    masters.set(partition.master, (masters.get(partition.master) ?? 0) + 1)
-    for (const name of partition.slaves) slaves.set(name, (slaves.get(name) ?? 0) + 1)
-  }
+  const masters = Map.groupBy(partitions, ({ master }) => master)
+  const slaveNames = partitions.flatMap((each) => each.slaves)
+  const slaves = Map.groupBy(slaveNames, (name) => name)
   const scrubs = new Map(surveyed.map(({ name, scrub }) => [name, scrub]))
   return members.map((member) => {
     const { name, http, self, leaving, revoked, machine, zone, group } = member
@@ -145,8 +142,8 @@ function membersOf(
       ...(group === undefined ? {} : { group }),
       ...(replicaTransfer === undefined ? {} : { replicaTransfer }),
       ...(scrub === undefined ? {} : { scrub }),
-      replicas: (masters.get(name) ?? 0) + (slaves.get(name) ?? 0),
-      masters: masters.get(name) ?? 0
+      replicas: (masters.get(name)?.length ?? 0) + (slaves.get(name)?.length ?? 0),
+      masters: masters.get(name)?.length ?? 0
     }
   })
 }
@@ -219,19 +216,11 @@ function healthySummary(
 }
 
 function evaluateHealth(found: readonly Finding[], summaryIfHealthy: string): Health {
-  const findings = [
-    ...found.filter(({ severity }) => severity === 'critical'),
-    ...found.filter(({ severity }) => severity === 'warning')
-  ]
+  if (found.length === 0) return { status: 'ok', summary: summaryIfHealthy, findings: [] }
+  const { critical = [], warning = [] } = Object.groupBy(found, ({ severity }) => severity)
+  const findings = [...critical, ...warning]
   const more = findings.length - SUMMARY_FINDINGS_MAX
-  const summary =
-    findings
-      .slice(0, SUMMARY_FINDINGS_MAX)
-      .map(({ what }) => what)
-      .join(' ') + (more > 0 ? ` (${countText(more, 'more finding')})` : '')
-  return {
-    status: findings[0]?.severity ?? 'ok',
-    summary: findings.length === 0 ? summaryIfHealthy : summary,
-    findings
-  }
+  const sentences = findings.slice(0, SUMMARY_FINDINGS_MAX).map(({ what }) => what)
+  if (more > 0) sentences.push(`(${countText(more, 'more finding')})`)
+  return { status: findings[0]!.severity, summary: sentences.join(' '), findings }
 }

@@ -1,41 +1,16 @@
-import type { ClusterState, Finding, PartitionState } from '../ports/index.ts'
+import type { ClusterState, Finding } from '../ports/index.ts'
 import type { Facts } from './facts.ts'
 import type { ReplicaMoveSummary } from './replica-move-summary.ts'
 import { outOfReach } from './separations.ts'
 import { type QuorumCalculator, isWorking } from './quorum-calculator.ts'
-import { pluralize, formatList, partitionsText, toSentence } from './words.ts'
-import { critical, warning } from './finding.ts'
+import { pluralize, formatList, toSentence } from './words.ts'
+import { critical, warning, affected, namesIn } from './finding.ts'
 
 /** With fewer voters than this, a group tolerates no failure by design. */
 const SAFE_VOTER_COUNT = 3
 const RECOVER = '"gokeydb recover" continues with the replicas that are left (docs/how-to/disaster-recovery.md).'
 const RECOVER_DAMAGED =
   'If those report damaged logs or lost values, run "gokeydb recover" (docs/how-to/data-corruption.md).'
-
-/** The partitions that one finding is about, with phrases that name them. */
-interface Affected {
-  readonly partitions: readonly PartitionState[]
-  /** Builds the start of a sentence, such as `Partitions 1 and 3 have`, from the singular and plural of a verb. */
-  readonly subject: (one: string, many: string) => string
-  readonly text: string
-}
-
-function affected(
-  { partitions: all }: ClusterState,
-  isAffected: (partition: PartitionState) => boolean
-): Affected | undefined {
-  const positions = [...all.keys()].filter((position) => isAffected(all[position]!))
-  if (positions.length === 0) return undefined
-  const text = partitionsText(positions, all.length)
-  return {
-    partitions: positions.map((position) => all[position]!),
-    text,
-    subject: (one, many) => `${text} ${pluralize(positions, one, many)}`
-  }
-}
-
-const namesIn = <Group>(groups: readonly Group[], pick: (group: Group) => readonly string[]): string[] =>
-  [...new Set(groups.flatMap(pick))].sort()
 
 /** The number of members that run or hold a replica. The others may be gone for good. */
 function countRemaining({ members, system, partitions }: ClusterState): number {

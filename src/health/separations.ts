@@ -6,7 +6,7 @@ import type { ClusterState, Finding, PartitionState } from '../ports/index.ts'
 import type { Facts } from './facts.ts'
 import { QuorumCalculator } from './quorum-calculator.ts'
 import { pluralize, formatList } from './words.ts'
-import { warning } from './finding.ts'
+import { warning, namesIn } from './finding.ts'
 
 const unreachedBy = ({ surveyed }: Facts, member: string | undefined): readonly string[] =>
   surveyed.find(({ name }) => name === member)?.cannotReach ?? []
@@ -57,7 +57,7 @@ export const spareRelays = ({ relayed }: ClusterState): number =>
 export function* relayFindings({ relayed }: ClusterState): Iterable<Finding> {
   const exposed = relayed.filter(({ possibleRelays }) => possibleRelays.length === 1)
   if (exposed.length === 0) return
-  const relays = [...new Set(exposed.flatMap(({ possibleRelays }) => possibleRelays))].sort()
+  const relays = namesIn(exposed, ({ possibleRelays }) => possibleRelays)
   const pairs = exposed.map(({ members }) => members.toSorted().join('–')).sort()
   yield warning('single_relay', {
     what: `${formatList(relays)} must not fail: ${pluralize(relays, 'it is the only relay', 'each is the only relay')} between members that cannot connect directly (${formatList(pairs)}). Add a second node that all can reach.`,
