@@ -12,13 +12,13 @@ import {
   otherClusterFindings,
   presenceFindings
 } from './member-findings.ts'
-import { ReplicaMoveSummary } from './replica-move-summary.ts'
+import { type ReplicaMoveSummary, summarizeMoves } from './replica-move-summary.ts'
 import { availabilityFindings, lockFindings, safetyFindings } from './partition-findings.ts'
 import { relayFindings, spareRelays, withoutSeparatedMasters } from './separations.ts'
 import { QuorumCalculator, healthOf } from './quorum-calculator.ts'
 import { timeFindings } from './time-findings.ts'
 import { toSentence } from './words.ts'
-import { ZoneToleranceEvaluator } from './zone-tolerance-evaluator.ts'
+import { evaluateZones } from './zone-tolerance-evaluator.ts'
 import { warning } from './finding.ts'
 
 /** The summary repeats at most this many findings. */
@@ -57,9 +57,9 @@ export function buildOverview(gathered: Facts): Overview {
     }
   })
   const failureTolerance = toleranceOf(facts, state, votes)
-  const zones = new ZoneToleranceEvaluator('zone', facts, state, votes)
-  const machines = new ZoneToleranceEvaluator('machine', facts, state, votes)
-  const moves = new ReplicaMoveSummary(facts, state)
+  const zones = evaluateZones('zone', facts, state, votes)
+  const machines = evaluateZones('machine', facts, state, votes)
+  const moves = summarizeMoves(facts, state)
   const findings = [
     ...otherClusterFindings(facts, state),
     ...availabilityFindings(facts, state, votes),
@@ -70,11 +70,11 @@ export function buildOverview(gathered: Facts): Overview {
     ...conditionFindings(facts, state),
     ...timeFindings(facts),
     ...safetyFindings(state, votes, moves),
-    ...moves.findings(),
+    ...moves.findings,
     ...relayFindings(state),
-    ...zones.findings(),
+    ...zones.findings,
     // If not even a node may fail, that is the reason, and is reported.
-    ...(failureTolerance === 0 ? [] : machines.findings()),
+    ...(failureTolerance === 0 ? [] : machines.findings),
     ...planFindings(facts, state),
     ...backupFindings(facts.surveyed.flatMap(({ isBackupOverdue }) => isBackupOverdue ?? [])),
     ...addressFindings(facts, state),
@@ -128,7 +128,7 @@ function membersOf(
   return members.map((member) => {
     const { name, http, self, leaving, revoked, machine, zone, group } = member
     const scrub = scrubs.get(name)
-    const replicaTransfer = moves.replicaTransfer.get(name)
+    const replicaTransfer = moves.receiving.get(name)
     return {
       name,
       health: healthOf(member),
