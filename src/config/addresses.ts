@@ -4,27 +4,27 @@ import { dialableIp, formatTcpAddress, hostAddress } from './multiaddr.ts'
 import type { TcpAddress } from './multiaddr.ts'
 import { SETTINGS } from './settings.ts'
 
-export interface NodeAddress {
+/** The ports and addresses that belong to one node. For a port of 0, the operating system chooses one. */
+export interface NodeEndpoints {
+  readonly httpPort: number
+  /** An extra port, at the HTTP port's IP address, that speaks only the Redis protocol. */
+  readonly redisPort: number | undefined
+  readonly redisClusterPort: number | undefined
+  /** The addresses at which the node listens for libp2p. */
+  readonly listen: readonly Multiaddr[]
+  /** Announced to other nodes. If empty, the addresses in `listen` are announced. */
+  readonly announce: readonly Multiaddr[]
+}
+
+export interface NodeAddress extends NodeEndpoints {
   readonly name: NodeName
   /** The IP address or host name, without a port, at which clients and other nodes reach the machine. */
   readonly host: string
   /** Of the HTTP port. */
   readonly bindIp: string
-  /** The port of the HTTP server. 0 lets the operating system choose one. */
-  readonly httpPort: number
-  /**
-   * The port that only speaks the Redis protocol, at `bindIp` too. Undefined if there is none; 0 lets the operating
-   * system choose.
-   */
-  readonly redisPort: number | undefined
-  readonly redisClusterPort: number | undefined
   readonly p2pPort: number
   /** The address that the other nodes dial, with a `/p2p/ID` suffix only if the configuration file gives one. */
   readonly multiaddr: Multiaddr
-  /** The addresses at which the node listens for libp2p. */
-  readonly listen: readonly Multiaddr[]
-  /** Advertised instead of the listen addresses. Empty unless `network.announce` is set. */
-  readonly announce: readonly Multiaddr[]
   /** The node's address from `network.hosts`; announced if `network.announce` is not given. */
   readonly addressInHosts: Multiaddr | undefined
 }

@@ -2,7 +2,7 @@ import { join as joinPath, resolve } from 'node:path'
 import { assert } from '../base/index.ts'
 import type { Multiaddr, NodeName, PartitionSetting } from '../base/index.ts'
 import type { ReplicaGroup } from '../ports/index.ts'
-import { baseListen, effectiveBindIp, httpPortOf } from './addresses.ts'
+import { baseListen, effectiveBindIp, httpPortOf, type NodeEndpoints } from './addresses.ts'
 import type { Located } from './document.ts'
 import { readKeys } from './keys.ts'
 import { dialableIp, formatTcpAddress, parseTcpAddress } from './multiaddr.ts'
@@ -15,7 +15,7 @@ import { SETTINGS } from './settings.ts'
 import { clusterSignature } from './signature.ts'
 
 /** The settings of one node, merged from file, environment, flags and defaults. */
-export interface NodeSettings extends CommonSettings {
+export interface NodeSettings extends CommonSettings, NodeEndpoints {
   /**
    * If undefined, the node keeps its stored name, or is named after the last characters of its peer id
    * (`src/app/data-directory.ts`).
@@ -24,19 +24,8 @@ export interface NodeSettings extends CommonSettings {
   /** The node's data directory, as an absolute path. */
   readonly dataDirectory: string
   readonly httpHost: string
-  /** The port of the HTTP server. 0 lets the operating system choose one. */
-  readonly httpPort: number
-  /**
-   * An extra port on `httpHost` that speaks only the Redis protocol. Undefined if there is none; 0 lets the operating
-   * system choose.
-   */
-  readonly redisPort: number | undefined
-  readonly redisClusterPort: number | undefined
   /** The host at which other nodes reach this node's HTTP port: never a wildcard. */
   readonly advertisedHost: string
-  readonly listen: readonly Multiaddr[]
-  /** Addresses that are announced to other nodes; if empty, the addresses in `listen` are announced. */
-  readonly announce: readonly Multiaddr[]
   /** All nodes of the file, including this one, in the file's order. Empty if there is no file. */
   readonly nodes: ReadonlyArray<{ readonly name: NodeName; readonly multiaddr: Multiaddr }>
   readonly partitions: PartitionSetting
@@ -54,13 +43,7 @@ export interface NodeSettings extends CommonSettings {
  * Command-line flags that override the configuration file for one node. Their values are used exactly as given. A port
  * in the file, in contrast, is a base port: the first node gets it, and each further node gets the next port.
  */
-export interface NodeOverrides {
-  readonly httpPort?: number | undefined
-  readonly redisPort?: number | undefined
-  readonly redisClusterPort?: number | undefined
-  readonly listen?: readonly Multiaddr[] | undefined
-  readonly announce?: readonly Multiaddr[] | undefined
-}
+export type NodeOverrides = { readonly [Name in keyof NodeEndpoints]?: NodeEndpoints[Name] | undefined }
 
 const NO_FILE: Located = { kind: 'scalar', at: originOf('the environment and flags'), value: null }
 

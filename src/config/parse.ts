@@ -1,75 +1,22 @@
 import { toNodeName } from '../base/index.ts'
 import type { Multiaddr, NodeName, PartitionSetting } from '../base/index.ts'
-import type { ReplicaGroup, Tuning } from '../ports/index.ts'
+import type { ReplicaGroup } from '../ports/index.ts'
 import { placeNodes } from './addresses.ts'
 import type { NodeAddress } from './addresses.ts'
 import { readDocument } from './document.ts'
 import { checkHosts } from './hosts.ts'
 import { readKeys } from './keys.ts'
-import type { ConfigKeys, Fallback, SecretSource } from './keys.ts'
+import type { ConfigKeys } from './keys.ts'
 import { formatTcpAddress } from './multiaddr.ts'
 import { checkPorts } from './ports.ts'
 import { collectErrors } from './config-error.ts'
 import type { ConfigError, Origin, Report } from './config-error.ts'
-import type { Field, KeyOverride } from './reader.ts'
+import { type Field, type KeyOverride, valuesOf } from './reader.ts'
 import { NODES_MAX } from './schema.ts'
 import { SETTINGS } from './settings.ts'
-import type { TlsPaths } from './tls.ts'
 
 /** Settings that are the same for every node, with or without a configuration file. */
-export interface CommonSettings {
-  /** Replicas of each partition, if `cluster.master_slaves` does not place them. */
-  readonly replicas: number
-  readonly clusterName: string
-  /** The machine that the node runs on. Undefined if the node is to find it. */
-  readonly machine: string | undefined
-  /** The zone that the node is in. `preferredZone` is the zone in which it wants the partitions' masters to run. */
-  readonly zone: string | undefined
-  readonly preferredZone: string | undefined
-  readonly clusterVersionMax: number | undefined
-  /**
-   * The secret itself, or the path of a file that holds it (the file has not been read yet). Undefined if the cluster
-   * has no secret.
-   */
-  readonly secret: Field<SecretSource> | undefined
-  /**
-   * How to connect to peers that reject `secret`: with a second secret, or without any secret. Defined only while the
-   * cluster's secret is being introduced, changed or removed.
-   */
-  readonly fallback: Fallback<Field<SecretSource>> | undefined
-  /** The paths of the TLS files for the client ports. Undefined if these ports do not use TLS. */
-  readonly tls: TlsPaths | undefined
-  /**
-   * The addresses of nodes of an existing cluster that this node should join. If any are given, the node does not
-   * bootstrap a new cluster, unless `cluster.expect` (`expectedCount`) is set too.
-   */
-  readonly join: readonly Multiaddr[]
-  /** Whether the node looks for others on the local network. */
-  readonly hasMdns: boolean
-  /** How long a stopping node keeps serving while it reports "not ready", in ms. Undefined if not given. */
-  readonly drainMs: number | undefined
-  /** Web pages that may use the node from a browser, such as `https://shop.example`. `*` allows all pages. */
-  readonly origins: readonly string[]
-  /** The database in which a Redis connection begins, 0–65,535. */
-  readonly redisDatabase: number
-  /** The address at which clients reach the node. Undefined if they use the address at which it listens. */
-  readonly clientAddress: { readonly host: string; readonly port: number } | undefined
-  readonly redisClusterAddress: CommonSettings['clientAddress']
-  /** How long a Redis command waits for a master or for capacity, in ms. */
-  readonly redisTimeoutMs: number
-  /** Whether clients on the node's own machine need a token too. Undefined if not given. */
-  readonly requiresToken: boolean | undefined
-  readonly hasAccessLog: boolean
-  /** The per-client limits of a node. Undefined means no limit. */
-  readonly quota: Readonly<Record<'requestsPerSecond' | 'bytesPerSecond' | 'connectionsMax', number | undefined>>
-  /** The bytes of memory that the node may use, Infinity for no limit, or undefined if not given. */
-  readonly memoryBytes: number | undefined
-  /** `storage.path` as it was given, if that is not how it is read. */
-  readonly literalPath: Field<string> | undefined
-  /** Whether the node is a member without replicas. */
-  readonly hasNoReplicas: boolean
-  readonly tuning: Tuning
-}
+export type CommonSettings = Readonly<ReturnType<typeof commonSettings>>
 
 export interface ClusterConfig extends CommonSettings {
   readonly file: string
@@ -134,33 +81,49 @@ export function parseConfig(text: string, file: string, overrides: readonly KeyO
   return { ok: true, config, named }
 }
 
-export function commonSettings(keys: ConfigKeys): CommonSettings {
+export function commonSettings(keys: ConfigKeys) {
   return {
+    /** Replicas of each partition, if `cluster.master_slaves` does not place them. */
     replicas: keys['cluster.replicas']?.value ?? SETTINGS['cluster.replicas'].default,
     clusterName: keys['cluster.name']?.value ?? SETTINGS['cluster.name'].default,
+    /** The machine that the node runs on. Undefined if the node is to find it. */
     machine: keys['network.machine']?.value,
     zone: keys['network.zone']?.value,
+    /** The zone in which the node wants the partitions' masters to run. */
     preferredZone: keys['cluster.prefer_zone']?.value,
     clusterVersionMax: keys['cluster.version_max']?.value,
+    /** The secret itself, or the path of a file that holds it. The file has not been read yet. */
     secret: keys.secret,
+    /** Defined only while the cluster's secret is being introduced, changed or removed. */
     fallback: keys.fallback,
+    /** Undefined if the client ports do not use TLS. */
     tls: keys.tls,
-    join: keys['network.join']?.value.map(({ value }) => formatTcpAddress(value)) ?? [],
+    /** With such addresses, the node does not bootstrap a new cluster, unless `cluster.expect` is set too. */
+    join: valuesOf(keys['network.join']).map(formatTcpAddress) as readonly Multiaddr[],
     hasMdns: keys['network.mdns']?.value === true,
+    /** How long a stopping node keeps serving while it reports "not ready". */
     drainMs: keys['network.drain']?.value,
-    origins: keys['network.origins']?.value.map(({ value }) => value) ?? [],
+    /** Web pages that may use the node from a browser, such as `https://shop.example`. `*` allows all pages. */
+    origins: valuesOf(keys['network.origins']),
+    /** The database in which a Redis connection begins, 0–65,535. */
     redisDatabase: keys['network.redis_database']?.value ?? SETTINGS['network.redis_database'].default,
+    /** The address at which clients reach the node. Undefined if they use the address at which it listens. */
     clientAddress: keys['network.client_address']?.value,
     redisClusterAddress: keys['network.redis_cluster_address']?.value,
+    /** How long a Redis command waits for a master or for capacity. */
     redisTimeoutMs: keys['network.redis_timeout']?.value ?? SETTINGS['network.redis_timeout'].default,
+    /** Whether clients on the node's own machine need a token too. Undefined if not given. */
     requiresToken: keys['network.require_token']?.value,
     hasAccessLog: keys['network.access_log']?.value === true,
+    /** The per-client limits of a node. Undefined means no limit. */
     quota: {
       requestsPerSecond: keys['network.client_requests_per_second']?.value,
       bytesPerSecond: keys['network.client_bytes_per_second']?.value,
       connectionsMax: keys['network.client_connections_max']?.value
     },
+    /** The memory that the node may use, Infinity for no limit, or undefined if not given. */
     memoryBytes: keys['storage.memory']?.value,
+    /** `storage.path` as it was given, if that is not how it is read. */
     literalPath: literalPathOf(keys),
     hasNoReplicas: keys['storage.hold_replicas']?.value === false,
     tuning: keys.tuning

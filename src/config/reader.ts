@@ -26,6 +26,9 @@ export interface Field<Value> {
   readonly written?: unknown
 }
 
+export const valuesOf = <Item>(list: Field<ReadonlyArray<Field<Item>>> | undefined): readonly Item[] =>
+  list?.value.map(({ value }) => value) ?? []
+
 /**
  * A flag or an environment variable that overrides a key of the configuration file. Its value is still unparsed text.
  */
