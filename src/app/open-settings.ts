@@ -134,7 +134,7 @@ function toOverrides(name: string, key: string, value: unknown): KeyOverride[] {
 /** A text that is neither `HOST:PORT` nor a multiaddr stays as it is, and is reported later. */
 function multiaddrOf(text: string): string {
   const parsed = parsePeerAddress(cleanText(text))
-  return parsed.ok ? formatTcpAddress(parsed.address) : text
+  return typeof parsed === 'string' ? text : formatTcpAddress(parsed)
 }
 
 /**

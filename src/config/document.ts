@@ -62,7 +62,7 @@ export function readDocument(text: string, file: string, report: Report): Locate
   else for (const { pos, code, message } of errors) report(originAt(pos[0]), describeSyntax(code, message))
   if (errors.length > 0) return undefined
   try {
-    return new YamlTreeWalker(document, originAt, report).locate(document.contents, start, 0)
+    return locateAll(document, start, originAt, report)
   } catch (error) {
     if (!(error instanceof TooLargeError)) throw error
     report(start, error.message)
@@ -110,75 +110,71 @@ const TOO_DEEP = `the file nests deeper than ${DEPTH_MAX} levels`
 
 class TooLargeError extends Error {}
 
-/** Converts the tree of the `yaml` package to `Located` and expands aliases, within limits. */
-class YamlTreeWalker {
-  readonly #targets = new Map<Alias, Node | undefined>()
-  readonly #originAt: (offset: number) => Origin
-  readonly #report: Report
-  #left = NODES_MAX
+type OriginAt = (offset: number) => Origin
 
-  constructor(document: Document.Parsed, originAt: (offset: number) => Origin, report: Report) {
-    this.#originAt = originAt
-    this.#report = report
-    this.#index(document)
-  }
-
-  /** Resolves aliases and reports duplicate keys in one pass. The `yaml` package takes quadratic time for both. */
-  #index(document: Document.Parsed): void {
-    const anchors = new Map<string, Node>()
-    visit(document, {
-      Node: (_key, node, path) => {
-        // Limits the nesting depth. `path` holds the document, and at most two entries (a mapping and a pair) for each
-        // level.
-        if (path.length > 2 * DEPTH_MAX + 1) throw new TooLargeError(TOO_DEEP)
-        if (isAlias(node)) this.#targets.set(node, anchors.get(node.source))
-        else if (node.anchor !== undefined) anchors.set(node.anchor, node)
-        if (!isMap(node)) return
-        const seen = new Set<unknown>()
-        for (const { key } of node.items) {
-          if (!isScalar(key)) continue
-          if (seen.has(key.value))
-            this.#report(this.#originAt(key.range?.[0] ?? 0), 'this key is given twice; keep one of them')
-          seen.add(key.value)
-        }
+/** Resolves aliases and reports duplicate keys in one pass. The `yaml` package takes quadratic time for both. */
+function resolveAliases(document: Document.Parsed, originAt: OriginAt, report: Report): Map<Alias, Node | undefined> {
+  const targets = new Map<Alias, Node | undefined>()
+  const anchors = new Map<string, Node>()
+  visit(document, {
+    Node: (_key, node, path) => {
+      // Limits the nesting depth. `path` holds the document, and at most two entries (a mapping and a pair) for each
+      // level.
+      if (path.length > 2 * DEPTH_MAX + 1) throw new TooLargeError(TOO_DEEP)
+      if (isAlias(node)) targets.set(node, anchors.get(node.source))
+      else if (node.anchor !== undefined) anchors.set(node.anchor, node)
+      if (!isMap(node)) return
+      const seen = new Set<unknown>()
+      for (const { key } of node.items) {
+        if (!isScalar(key)) continue
+        if (seen.has(key.value)) report(originAt(key.range?.[0] ?? 0), 'this key is given twice; keep one of them')
+        seen.add(key.value)
       }
-    })
-  }
+    }
+  })
+  return targets
+}
 
-  locate(node: Node | null | undefined, parent: Origin, depth: number): Located {
-    if (--this.#left < 0)
-      throw new TooLargeError(`the file expands to more than ${NODES_MAX} values; use fewer aliases`)
+/** Converts the tree of the `yaml` package to `Located` and expands aliases, within limits. */
+function locateAll(document: Document.Parsed, start: Origin, originAt: OriginAt, report: Report): Located {
+  const targets = resolveAliases(document, originAt, report)
+  let leftCount = NODES_MAX
+
+  function locate(node: Node | null | undefined, parent: Origin, depth: number): Located {
+    if (--leftCount < 0) throw new TooLargeError(`the file expands to more than ${NODES_MAX} values; use fewer aliases`)
     if (depth > DEPTH_MAX) throw new TooLargeError(TOO_DEEP)
-    const at = node?.range == null ? parent : this.#originAt(node.range[0])
+    const at = node?.range == null ? parent : originAt(node.range[0])
     if (isAlias(node)) {
-      const target = this.#targets.get(node)
-      if (target !== undefined) return { ...this.locate(target, at, depth + 1), at }
-      this.#report(
+      const target = targets.get(node)
+      if (target !== undefined) return { ...locate(target, at, depth + 1), at }
+      report(
         at,
         '"*" refers to an anchor, but none of that name comes before this; if it begins a value, put that in quotes'
       )
       return { kind: 'scalar', at, value: undefined }
     }
     if (isMap(node)) {
-      return { kind: 'mapping', at, entries: node.items.map(({ key, value }) => this.#entry(key, value, at, depth)) }
+      return { kind: 'mapping', at, entries: node.items.map(({ key, value }) => entry(key, value, at, depth)) }
     }
     if (isSeq(node)) {
-      return { kind: 'list', at, items: node.items.map((item) => this.locate(nodeOf(item), at, depth + 1)) }
+      return { kind: 'list', at, items: node.items.map((item) => locate(nodeOf(item), at, depth + 1)) }
     }
     return isScalar(node)
       ? { kind: 'scalar', at, value: node.value, text: node.source }
       : { kind: 'scalar', at, value: null }
   }
 
-  #entry(keyNode: unknown, valueNode: unknown, parent: Origin, depth: number): LocatedEntry {
-    const keyAt = isScalar(keyNode) && keyNode.range != null ? this.#originAt(keyNode.range[0]) : parent
+  function entry(keyNode: unknown, valueNode: unknown, parent: Origin, depth: number): LocatedEntry {
+    const keyAt = isScalar(keyNode) && keyNode.range != null ? originAt(keyNode.range[0]) : parent
     const key = isScalar(keyNode) ? String(keyNode.value) : ''
-    const value = this.locate(nodeOf(valueNode), keyAt, depth + 1)
+    const value = locate(nodeOf(valueNode), keyAt, depth + 1)
     // the `yaml` package places an absent value after the colon, possibly on the next line; messages should point to
     // the key
     const empty = value.kind === 'scalar' && value.value === null
     return { key, keyAt, value: empty ? { ...value, at: keyAt } : value }
   }
+
+  return locate(document.contents, start, 0)
 }
 
 const nodeOf = (value: unknown): Node | undefined =>

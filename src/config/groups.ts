@@ -59,12 +59,7 @@ export function readGroups(located: Located, report: Report): GroupsRead {
   return { groups, names: [...names.keys()], complete }
 }
 
-interface GroupRead {
-  readonly master: Field<NodeName> | undefined
-  readonly slaves: ReadonlyArray<Field<NodeName>>
-}
-
-function readGroup(name: string, located: Located, report: Report): GroupRead {
+function readGroup(name: string, located: Located, report: Report) {
   const reader = new MappingReader(name, located, report)
   const given = reader.located('master') !== undefined
   const master = reader.scalar('master', nodeNameSchema)

@@ -15,39 +15,33 @@ export interface TcpAddress {
   readonly peer: string | undefined
 }
 
-export type TcpAddressResult =
-  | { readonly ok: true; readonly address: TcpAddress }
-  /** `reason` says what is wrong with the address, as a sentence without its subject, e.g. "must begin with /ip4…". */
-  | { readonly ok: false; readonly reason: string }
+/** A string says what is wrong with the address, as a sentence without its subject, e.g. "must begin with /ip4…". */
+export type TcpAddressResult = TcpAddress | string
 
 const PROTOCOLS = ['ip4', 'ip6', 'dns', 'dns4', 'dns6'] as const
 
 /** Parses a multiaddr; only TCP over an IP address or a DNS name is supported. */
 export function parseTcpAddress(text: string): TcpAddressResult {
-  if (text.length > MULTIADDR_SIZE_BYTES_MAX)
-    return { ok: false, reason: `is longer than ${MULTIADDR_SIZE_BYTES_MAX} characters` }
+  if (text.length > MULTIADDR_SIZE_BYTES_MAX) return `is longer than ${MULTIADDR_SIZE_BYTES_MAX} characters`
   let components
   try {
     components = multiaddr(text).getComponents()
   } catch (error) {
-    if (!isSafeToQuote(text)) return { ok: false, reason: 'is malformed' } // the library's message quotes a part of the text
-    return { ok: false, reason: `is malformed (${messageOf(error)})` }
+    if (!isSafeToQuote(text)) return 'is malformed' // the library's message quotes a part of the text
+    return `is malformed (${messageOf(error)})`
   }
   const [host, tcp, p2p, ...rest] = components
   const protocol = PROTOCOLS.find((known) => known === host?.name)
-  if (protocol === undefined || host?.value === undefined)
-    return { ok: false, reason: 'must begin with /ip4, /ip6, /dns, /dns4 or /dns6' }
-  if (protocol.startsWith('dns') && !isHostName(host.value))
-    return { ok: false, reason: `names a malformed host (${show(host.value)})` }
+  if (protocol === undefined || host?.value === undefined) return 'must begin with /ip4, /ip6, /dns, /dns4 or /dns6'
+  if (protocol.startsWith('dns') && !isHostName(host.value)) return `names a malformed host (${show(host.value)})`
   const base = { protocol, host: host.value, port: undefined, peer: undefined }
-  if (tcp === undefined) return { ok: true, address: base }
-  if (tcp.name !== 'tcp') return { ok: false, reason: `has /${tcp.name} after the host where only /tcp is supported` }
+  if (tcp === undefined) return base
+  if (tcp.name !== 'tcp') return `has /${tcp.name} after the host where only /tcp is supported`
   const address = { ...base, port: Number(tcp.value) }
-  if (p2p === undefined) return { ok: true, address }
-  if (p2p.name !== 'p2p' || rest.length > 0) return { ok: false, reason: 'may have nothing but /p2p/ID after the port' }
-  if (p2p.value === undefined || !isPeerId(p2p.value))
-    return { ok: false, reason: `has a malformed peer id (${show(p2p.value)})` }
-  return { ok: true, address: { ...address, peer: p2p.value } }
+  if (p2p === undefined) return address
+  if (p2p.name !== 'p2p' || rest.length > 0) return 'may have nothing but /p2p/ID after the port'
+  if (p2p.value === undefined || !isPeerId(p2p.value)) return `has a malformed peer id (${show(p2p.value)})`
+  return { ...address, peer: p2p.value }
 }
 
 /**
@@ -58,13 +52,13 @@ export function parsePeerAddress(text: string): TcpAddressResult {
   if (text.startsWith('/dnsaddr/')) {
     const [, host = '', peer] = /^\/dnsaddr\/([^/]+)(?:\/p2p\/([^/]+))?$/.exec(text) ?? []
     return isHostName(host) && (peer === undefined || isPeerId(peer))
-      ? { ok: true, address: { protocol: 'dnsaddr', host, port: undefined, peer } }
-      : { ok: false, reason: 'must have a host name after /dnsaddr, and then nothing but /p2p/ID' }
+      ? { protocol: 'dnsaddr', host, port: undefined, peer }
+      : 'must have a host name after /dnsaddr, and then nothing but /p2p/ID'
   }
   if (text.startsWith('/')) return parseTcpAddress(text)
   const [, bracketed, plain, port] = /^(?:\[(.+)]|([^:]+)):(\d+)$/.exec(text) ?? []
   const address = hostAddress(bracketed ?? plain ?? '')
-  if (address === undefined) return { ok: false, reason: 'is neither' }
+  if (address === undefined) return 'is neither'
   return parseTcpAddress(`/${address.protocol}/${address.host}/tcp/${port}`)
 }
 

@@ -124,9 +124,9 @@ export function checkOwnPorts({ httpPort, redisPort, redisClusterPort, listen }:
   const seen = new Set<string>()
   for (const text of listen) {
     const parsed = parseTcpAddress(text)
-    if (!parsed.ok || parsed.address.port === 0) continue
+    if (typeof parsed === 'string' || parsed.port === 0) continue
     for (const [kind, port] of Object.entries({ HTTP: httpPort, Redis: redisPort, 'Redis Cluster': redisClusterPort }))
-      if (parsed.address.port === port)
+      if (parsed.port === port)
         report(originOf(text), `this node's ${kind} port is ${port} too; change one of the two ports`)
     if (seen.has(text)) report(originOf(text), 'this node would listen at this address twice; list it only once')
     seen.add(text)

@@ -133,9 +133,8 @@ const HOST_MESSAGE = 'must be an IP address, a host name without a port, or a mu
 
 /** The machine that a node runs on: an address without a port, or a multiaddr with or without one. */
 export const hostSchema = parsedText<TcpAddress>(HOST_MESSAGE, (text) => {
-  const parsed = text.startsWith('/') ? parseTcpAddress(text) : undefined
-  if (parsed?.ok === false) return `${HOST_MESSAGE}; it ${parsed.reason}`
-  const address = parsed?.address ?? hostAddress(text)
+  const address = text.startsWith('/') ? parseTcpAddress(text) : hostAddress(text)
+  if (typeof address === 'string') return `${HOST_MESSAGE}; it ${address}`
   return address?.port === 0 ? 'must name a port that others can dial, not 0' : address
 })
 
@@ -147,7 +146,7 @@ const CLIENT_ADDRESS_SIZE_MAX = 240
 /** Parses `HOST:PORT`. An IPv6 address has no brackets in `host`. */
 export const clientAddressSchema = parsedText(CLIENT_ADDRESS_MESSAGE, (text) => {
   const parsed = text.startsWith('/') || text.length > CLIENT_ADDRESS_SIZE_MAX ? undefined : parsePeerAddress(text)
-  const { host = '', port = 0 } = parsed?.ok === true ? parsed.address : {}
+  const { host = '', port = 0 } = typeof parsed === 'object' ? parsed : {}
   return port !== 0 && !isWildcard(host) ? { host, port } : undefined
 })
 
@@ -184,8 +183,8 @@ const EXAMPLES: Record<MultiaddrUse, string> = {
 export const multiaddrSchema = (use: MultiaddrUse): ValueSchema<TcpAddress> =>
   parsedText<TcpAddress>(EXAMPLES[use], (text) => {
     const parsed = (use === 'join' ? parsePeerAddress : parseTcpAddress)(text)
-    const reason = parsed.ok ? validateAddressUse(parsed.address, use) : parsed.reason
-    return parsed.ok && reason === undefined ? parsed.address : `${EXAMPLES[use]}; it ${reason}`
+    const reason = typeof parsed === 'string' ? parsed : validateAddressUse(parsed, use)
+    return reason === undefined ? parsed : `${EXAMPLES[use]}; it ${reason}`
   })
 
 function validateAddressUse({ protocol, port, peer }: TcpAddress, use: MultiaddrUse): string | undefined {

@@ -42,6 +42,6 @@ function siblingOrigin(single: NodeSettings, count: number): Partial<NodeSetting
     return { signature: undefined, join: [...single.join, ...single.nodes.map(({ multiaddr }) => multiaddr)] }
   if (single.expectedCount === undefined && (single.join.length > 0 || single.hasMdns)) return {}
   const first = parseTcpAddress(single.listen[0] ?? '')
-  const seeds = first.ok && first.address.port !== 0 ? [{ ...first.address, host: dialableIp(first.address.host) }] : []
+  const seeds = typeof first !== 'string' && first.port !== 0 ? [{ ...first, host: dialableIp(first.host) }] : []
   return { expectedCount: count * (single.expectedCount ?? 1), join: [...single.join, ...seeds.map(formatTcpAddress)] }
 }
