@@ -1,4 +1,3 @@
-import type { Duplex } from 'node:stream'
 import type { Logger, PeerId, Signatures } from '../base/index.ts'
 import type { StartSettings } from '../cli/index.ts'
 import type { LabRelay } from '../tools/lab/index.ts'
@@ -30,9 +29,6 @@ const CLOSE_CONNECTIONS_MS = 1000
  */
 const LAST_RESPONSE_MS = 1000
 
-/** Cleanup steps for everything that startup has opened so far. They run in reverse order. */
-export type Undo = Array<() => Promise<void> | void>
-
 /** The node that the client ports (HTTP and Redis) serve, and its limits. */
 interface ServedNode {
   readonly api: NodeApi
@@ -51,28 +47,7 @@ interface ServedNode {
 }
 
 /** The open ports for HTTP and the Redis protocol. */
-export interface ClientPorts {
-  /** `http://HOST:PORT`, or with TLS `https://HOST:PORT`. Empty without an HTTP port. */
-  readonly url: string
-  /**
-   * Like `url`, with the scheme `redis` or `rediss`. It names the Redis port, or else the HTTP port, which also serves
-   * Redis clients. Undefined if there is neither.
-   */
-  readonly redisUrl: string | undefined
-  /** Like `url`, for the port of Redis Cluster clients. Absent if there is none. */
-  readonly clusterPortUrl?: string | undefined
-  readonly forNode: Pick<NodePorts, 'namedClients' | 'killClients' | 'onWatchUpdate' | 'recentLimitErrorCount'>
-  readonly openHttpConnection: () => Duplex
-  /** Makes clients reconnect to other nodes. */
-  drain(): void
-  /**
-   * Starts the shutdown: from now on, each HTTP connection is closed after its next response. If `drain` was called
-   * earlier, this instead makes `stop` keep idle connections open for `LAST_RESPONSE_MS`.
-   */
-  beginStop(): void
-  /** Serves the requests that clients have already sent, and closes the ports. */
-  stop(): Promise<unknown>
-}
+export type ClientPorts = Awaited<ReturnType<typeof openClientPorts>>
 
 /**
  * Opens the ports for clients, with shared access control.
@@ -82,8 +57,8 @@ export async function openClientPorts(
   settings: StartSettings & { readonly lab?: LabRelay | undefined; readonly hasNoHttpPort?: boolean },
   { api, peer, directory, timeMs, figures, signatures, scripts, budgets, connectionsMax, requestsMax }: ServedNode,
   log: Logger,
-  undo: Undo
-): Promise<ClientPorts> {
+  undo: AsyncDisposableStack
+) {
   const hasHttpPort = settings.hasNoHttpPort !== true
   const gate = new Authenticator(api, log, {
     trusts: trustedBy(settings),
@@ -93,7 +68,7 @@ export async function openClientPorts(
     limits: new ClientLimiter({ quota: settings.quota, connectionsMax, requestsMax })
   })
   const tls = settings.tls && new TlsGate(settings.tls, log)
-  undo.push(() => tls?.stop())
+  undo.defer(() => tls?.stop())
   const adapterStats = (): AdapterStats => {
     const found = figures()
     return found === undefined ? {} : { ...found, redis: redis.counts, certificate: tls?.report() }
@@ -120,9 +95,7 @@ export async function openClientPorts(
       tls,
       adapterStats,
       // Invites are offered only if the node listens for peers, because otherwise nobody could join it.
-      ...(settings.listen.length === 0
-        ? {}
-        : { newInvite: () => newInvite({ api, signatures, secret: settings.secret }) })
+      ...(settings.listen.length > 0 && { newInvite: () => newInvite({ api, signatures, secret: settings.secret }) })
     },
     log,
     middleware,
@@ -131,10 +104,8 @@ export async function openClientPorts(
   )
 
   const port = hasHttpPort ? (await http.listen(settings.httpHost, settings.httpPort)).port : undefined
-  undo.push(
-    () => http.stop(0),
-    () => redis.stop(0)
-  )
+  undo.defer(() => http.stop(0))
+  undo.defer(() => redis.stop(0))
   const listenForRedis = async (wanted: number | undefined, mode: RedisMode): Promise<number | undefined> =>
     wanted === undefined
       ? undefined
@@ -145,7 +116,9 @@ export async function openClientPorts(
   let isDraining = false
   let idleMs: number | undefined
   return {
+    /** `http://HOST:PORT`, or with TLS `https://HOST:PORT`. Empty without an HTTP port. */
     url: port === undefined ? '' : urlOf(settings, port),
+    /** Names the Redis port, or else the HTTP port, which also serves Redis clients. */
     redisUrl: redisPort === undefined ? undefined : urlOf(settings, redisPort).replace('http', 'redis'),
     clusterPortUrl: clusterPort === undefined ? undefined : urlOf(settings, clusterPort),
     forNode: {
@@ -153,17 +126,23 @@ export async function openClientPorts(
       killClients: (target, position) => redis.killClients(target, position),
       onWatchUpdate: (body) => http.onWatchUpdate(body),
       recentLimitErrorCount: () => redis.counts.limitErrors.countRecent(performance.now())
-    },
+    } satisfies Partial<NodePorts>,
     openHttpConnection: () => http.connect(),
+    /** Makes clients reconnect to other nodes. */
     drain: () => {
       isDraining = true
       http.drainFor(CLOSE_CONNECTIONS_MS)
       redis.drain()
     },
+    /**
+     * Starts the shutdown: from now on, each HTTP connection is closed after its next response. If `drain` was called
+     * earlier, this instead makes `stop` keep idle connections open for `LAST_RESPONSE_MS`.
+     */
     beginStop: () => {
       if (isDraining) idleMs = LAST_RESPONSE_MS
       else http.drain()
     },
+    /** Serves the requests that clients have already sent, and closes the ports. */
     stop: () => Promise.all([redis.stop(LAST_REQUESTS_MS_MAX), http.stop(LAST_REQUESTS_MS_MAX, idleMs)])
   }
 }

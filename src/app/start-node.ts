@@ -15,12 +15,11 @@ import {
   transportLimits
 } from '../net/transport/index.ts'
 import { NodeDriver, GracefulShutdown, SHUTDOWN_CHECK_MS } from '../node/index.ts'
-import type { NodePorts } from '../node/index.ts'
 import { EffectRunner, computeMemoryBudgets, buildNodeTuning, MEMORY_BUDGETS } from '../ports/index.ts'
 import type { MemoryGauge, NodeApi, NodeInput, NodeOrigin } from '../ports/index.ts'
 import { LoopScheduler, nowMs, wallClock } from '../runtime/index.ts'
 import { openClientPorts } from './client-ports.ts'
-import type { ClientPorts, Undo } from './client-ports.ts'
+import type { ClientPorts } from './client-ports.ts'
 import { openDataDirectory, checkNoStoredReplicas } from './data-directory.ts'
 import type { DataDirectory, DirectoryClaim } from './data-directory.ts'
 import { takeInvite } from './invites.ts'
@@ -95,21 +94,7 @@ export async function startNode(
   // With the default of 64 KiB, a retained value of 4 KiB could keep sixteen times its size in memory. Each thread has
   // its own pool, so an application that embeds the node is not affected.
   Buffer.poolSize = BUFFER_POOL_BYTES
-  const undo: Undo = []
-  try {
-    return await open(settings, log, { fatal, onDeparted }, undo)
-  } catch (error) {
-    for (const step of undo.reverse()) await step()
-    throw error
-  }
-}
-
-async function open(
-  settings: NodeSettings,
-  log: Logger,
-  ends: Pick<NodePorts, 'fatal' | 'onDeparted'>,
-  undo: Undo
-): Promise<RunningNode> {
+  await using undo = new AsyncDisposableStack()
   const budgets = computeMemoryBudgets(settings.memoryBytes ?? Infinity)
 
   // Opens the disk, which holds the node's identity.
@@ -128,7 +113,7 @@ async function open(
   const { disk, identity, name, boot, configurationBefore } = await (settings.isInMemory === true || hasNoReplicas
     ? openMemoryDirectory(claim, settings.memoryBytes)
     : openDataDirectory(settings.dataDirectory, claim, log))
-  undo.push(() => disk.close())
+  undo.defer(() => disk.close())
   const [files, tuning] =
     disk instanceof MemoryDisk ? [undefined, tuningInMemory(claim.tuning, disk)] : [disk, claim.tuning]
   const dataDirectory = files && settings.dataDirectory
@@ -198,7 +183,7 @@ async function open(
         },
         input
       )
-  undo.push(() => transport.stop())
+  undo.defer(() => transport.stop())
   warnIfOpen(settings, log)
 
   const options = buildNodeOptions(settings, {
@@ -227,7 +212,7 @@ async function open(
     log,
     requestTurn: () => scheduler.requestTurn()
   })
-  undo.push(() => {
+  undo.defer(() => {
     scheduler.stop()
     programWorker.cancel()
   })
@@ -238,25 +223,30 @@ async function open(
   const newHasher = () => createHash('sha256')
   const ports = { disk, transport, effects, scheduler, wallClock: clock, stopwatch: nowMs, log, signatures, newHasher }
   const departure = new AbortController()
-  const onDeparted = (): void => {
+  const depart = (): void => {
     departure.abort()
-    ends.onDeparted()
+    onDeparted()
   }
   const started: NodeDriver = new NodeDriver(
     options,
     boot,
-    { ...ports, ...ends, ...clients.forNode, onDeparted, scripts, programWorker, memory: settings.memory },
+    { ...ports, ...clients.forNode, fatal, onDeparted: depart, scripts, programWorker, memory: settings.memory },
     nowMs()
   )
   driver = started
   for (const each of early) started.input(each)
   files?.reclaim(() => started.diskUses)
-  files?.reopenWhenFull(holdingTurns(scheduler, log))
+  files?.reopenWhenFull((isAway) => {
+    if (isAway)
+      log.warn('there was no disk space for a write, or a table was corrected: the database is being reopened')
+    scheduler.hold(isAway)
+  })
   files?.database.watchTables(({ message }) => {
     started.fatal(message)
   })
   log.info('started', { name, peer: identity.peer, http: clients.url, generation: boot.generation, dataDirectory })
 
+  const opened = undo.move()
   let stopping: Promise<void> | undefined
   return {
     name,
@@ -278,10 +268,7 @@ async function open(
       clients.drain()
     },
     leave: async () => (hasNoReplicas ? undefined : await leaveCluster({ api, peer: identity.peer }, departure.signal)),
-    stop: () => {
-      stopping ??= stopNode(started, clients, undo, log)
-      return stopping
-    }
+    stop: () => (stopping ??= stopNode(started, clients, opened, log))
   }
 }
 
@@ -290,17 +277,13 @@ const needsPeers = ({ map }: DataDirectory['boot'], origin: NodeOrigin): boolean
     ? origin.kind === 'joiner' || (origin.kind === 'expecting' && origin.count > 1)
     : map.members.length > 1
 
-/** Returns a callback that holds the node's turns while LevelDB is closed for reopening (`isAway`). */
-const holdingTurns =
-  (scheduler: LoopScheduler, log: Logger) =>
-  (isAway: boolean): void => {
-    if (isAway)
-      log.warn('there was no disk space for a write, or a table was corrected: the database is being reopened')
-    scheduler.hold(isAway)
-  }
-
 /** Stops the node gracefully (`GracefulShutdown`), and then closes its ports and its disk. */
-async function stopNode(driver: NodeDriver, clients: ClientPorts, undo: Undo, log: Logger): Promise<void> {
+async function stopNode(
+  driver: NodeDriver,
+  clients: ClientPorts,
+  opened: AsyncDisposableStack,
+  log: Logger
+): Promise<void> {
   const logStep = (name: string): void => {
     log.info(`stopping: ${name}`)
   }
@@ -322,5 +305,5 @@ async function stopNode(driver: NodeDriver, clients: ClientPorts, undo: Undo, lo
   while (!shutdown.proceed(nowMs())) await delay(SHUTDOWN_CHECK_MS)
   await stopped
   logStep('closing the ports and the database')
-  for (const step of undo.reverse()) await step()
+  await opened.disposeAsync()
 }
