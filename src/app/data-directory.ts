@@ -59,13 +59,15 @@ export interface DirectoryClaim {
  * @throws {DiskError | TransportError} with a message for the operator; nothing is left open
  */
 export async function openDataDirectory(directory: string, claim: DirectoryClaim, log: Logger): Promise<DataDirectory> {
+  const lost = (what: string): DiskError => new DiskError('lost', `${directory} holds ${what}. ${START_AS_NEW_NODE}`)
   const disk = await openNodeDisk(directory, { budgets: claim.budgets, log })
   try {
     const loaded = await readBoot(disk, directory)
     const identity = await loadOrCreateIdentity(join(directory, IDENTITY_FILE), log)
-    if (!identity.created && loaded.node === undefined) throw lost(directory)
+    if (!identity.created && loaded.node === undefined)
+      throw lost("this node's identity but no data: the disk was lost, and this node must not return as itself")
     if (loaded.node !== undefined && identity.created && loaded.node.peer !== identity.peer)
-      throw withoutIdentity(directory)
+      throw lost("a node's data, but its identity.key is missing: restore that file from a backup")
     const name = nameOf(claim, loaded, identity)
     const configurationBefore = loaded.node?.configuration
     const { boot, operations } = claimDisk(
@@ -133,20 +135,6 @@ async function readBoot(disk: NodeDisk, directory: string): Promise<BootState> {
     reject(error)
   }
   return loader.finish()
-}
-
-function lost(directory: string): DiskError {
-  return new DiskError(
-    'lost',
-    `${directory} holds this node's identity but no data: the disk was lost, and this node must not return as itself. ${START_AS_NEW_NODE}`
-  )
-}
-
-function withoutIdentity(directory: string): DiskError {
-  return new DiskError(
-    'lost',
-    `${directory} holds a node's data, but its identity.key is missing: restore that file from a backup. ${START_AS_NEW_NODE}`
-  )
 }
 
 /**

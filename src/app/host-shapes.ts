@@ -45,12 +45,6 @@ export function callNode(
   fail: (detail: KvErrorDetail) => void
 ): void {
   const { api } = node
-  const then =
-    <Result extends { readonly kind: string }>(resultOf: (found: Result) => unknown) =>
-    (found: Result | Failed): void => {
-      if (found.kind === 'failed') fail((found as Failed).detail)
-      else callback(resultOf(found as Result))
-    }
   switch (call.method) {
     case 'transact':
       api.store.transact(toTransaction(call.transaction), options, (found) => {
@@ -88,11 +82,13 @@ export function callNode(
       return
     }
     case 'clear':
-      api.store.clear({ database: call.database, prefix: prefixOf(call.prefix) }, options, then(keyCountOf))
+    case 'count': {
+      const respond = (found: Failed | { readonly kind: 'cleared' | 'count'; readonly keyCount: number }): void =>
+        found.kind === 'failed' ? fail(found.detail) : callback(found.keyCount)
+      if (call.method === 'count') api.store.count(call.database, options, respond)
+      else api.store.clear({ database: call.database, prefix: prefixOf(call.prefix) }, options, respond)
       return
-    case 'count':
-      api.store.count(call.database, options, then(keyCountOf))
-      return
+    }
     case 'publish':
       publishAll(api, call.messages, options, callback)
       return
@@ -179,8 +175,6 @@ export const toFailure = (detail: KvErrorDetail): Failure => ({
   outcome: outcomeByCode[detail.code],
   message: describeKvError(detail)
 })
-
-const keyCountOf = ({ keyCount }: { readonly kind: 'cleared' | 'count'; readonly keyCount: number }): number => keyCount
 
 /**
  * Converts a key or value from the application's thread (the host) to bytes, which the node may retain without copying.

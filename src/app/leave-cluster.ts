@@ -24,18 +24,13 @@ const CHECK_EVERY_MS = 1000
  */
 const SILENCE_MS_MAX = 3000
 
-interface LeavingNode {
-  readonly api: NodeApi
-  readonly peer: PeerId
-}
-
 /**
  * Makes this node leave its cluster. The request expires when the node stops.
  * @param departed aborts when the node has left
  * @returns undefined once the node has left, or why it has not
  */
 export async function leaveCluster(
-  { api, peer }: LeavingNode,
+  { api, peer }: { readonly api: NodeApi; readonly peer: PeerId },
   departed: AbortSignal
 ): Promise<KvErrorDetail | undefined> {
   const deadlineMs = nowMs() + LEAVE_MS_MAX

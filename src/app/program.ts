@@ -74,9 +74,6 @@ export async function run(main: string): Promise<void> {
   })
 }
 
-/** Whether a person at a terminal started this process. */
-const isAtTerminal = (): boolean => [0, 1, 2].some((descriptor) => isatty(descriptor))
-
 /** Sets a timer that does not keep the process running. */
 const after = (ms: number, body: () => void): void => {
   setTimeout(body, ms).unref()
@@ -177,11 +174,12 @@ async function runNode(options: Options, main: string): Promise<number> {
     const node = await startNode({ ...settings, lab: openRelay() }, log, fail, () => {
       stopSignals.onDeparted()
     })
+    const isAtTerminal = [0, 1, 2].some((descriptor) => isatty(descriptor))
     const stopSignals = new ShutdownController(
       node,
       {
         leaves: settings.leave,
-        drainMs: drainMsOf(settings.drainMs, isAtTerminal()),
+        drainMs: drainMsOf(settings.drainMs, isAtTerminal),
         graceMs: settings.tuning.stopGraceMs,
         departedMs: DEPARTED_MS
       },
