@@ -2,20 +2,16 @@ import { uptime } from 'node:os'
 import { performance } from 'node:perf_hooks'
 
 /** The system's clocks, each in ms since an arbitrary start. */
-export interface ClockSources {
-  /** The monotonic clock. It never goes back, but stands still while the machine is suspended. */
-  monotonicMs(): number
-  /**
-   * The wall clock's time in ms. Unlike the monotonic clock, it continues while the machine is suspended, but it can be
-   * set by users and time servers.
-   */
-  wallMs(): number
-  /**
-   * The system's uptime. This clock keeps running while the machine is suspended, and cannot be set. It is too slow to
-   * read for every timestamp.
-   */
-  uptimeMs(): number
+const systemClocks = {
+  /** Never goes back, but stands still while the machine is suspended. */
+  monotonicMs: () => performance.now(),
+  /** Continues while the machine is suspended, but can be set by users and time servers. */
+  wallMs: () => Date.now(),
+  /** Continues while the machine is suspended, and cannot be set. It is too slow to read for every timestamp. */
+  uptimeMs: () => uptime() * 1000
 }
+
+type ClockSources = typeof systemClocks
 
 /**
  * If the difference between two clocks changes by more than this many ms, one of them has jumped. Smaller changes occur
@@ -27,12 +23,6 @@ const CLOCK_JUMP_MS = 100
  * /proc/uptime is hidden.
  */
 const COARSE_CLOCK_JUMP_MS = 1000
-
-const systemClocks: ClockSources = {
-  monotonicMs: () => performance.now(),
-  wallMs: () => Date.now(),
-  uptimeMs: () => uptime() * 1000
-}
 
 /**
  * Returns a monotonic clock in ms that includes the time for which the machine was suspended. After a suspension, a
@@ -62,10 +52,7 @@ export function createClock({ monotonicMs, wallMs, uptimeMs }: ClockSources = sy
  * Creates a `WallClock`, which gives the wall clock's offset from the monotonic clock `nowMs`. The system's reading is
  * rounded down to integer ms, so half a ms is added.
  */
-export const createWallClock = (
-  nowMs: () => number,
-  { wallMs }: Pick<ClockSources, 'wallMs'> = systemClocks
-): { offsetMs(): number } => ({ offsetMs: () => wallMs() + 0.5 - nowMs() })
+export const createWallClock = (nowMs: () => number) => ({ offsetMs: (): number => Date.now() + 0.5 - nowMs() })
 
 /**
  * Caches an expensive clock that every request reads: calls `readMs` at most once per wall-clock ms, so the result is

@@ -106,13 +106,9 @@ export const collectionKindOf = (entry: PerformanceEntry): number =>
 /** The capacity of one semi-space of the young generation, and the bytes used in the old one. */
 export function generationSizes(): Pick<CollectionStats, 'youngBytes' | 'oldBytes'> {
   const sizes = { youngBytes: 0, oldBytes: 0 }
-  for (const {
-    space_name: name,
-    space_used_size: usedBytes,
-    space_available_size: freeBytes
-  } of getHeapSpaceStatistics()) {
-    if (name === 'new_space') sizes.youngBytes = usedBytes + freeBytes
-    else if (!name.startsWith('new_')) sizes.oldBytes += usedBytes
+  for (const space of getHeapSpaceStatistics()) {
+    if (space.space_name === 'new_space') sizes.youngBytes = space.space_used_size + space.space_available_size
+    else if (!space.space_name.startsWith('new_')) sizes.oldBytes += space.space_used_size
   }
   return sizes
 }

@@ -47,10 +47,7 @@ const WHAT: Readonly<Record<TlsFileKind, string>> = {
 /** Returns the text of a file, or throws. */
 type Read = (path: string) => string
 
-/**
- * The two independent parts of the credentials. `Pair` is the node's own certificate and key. `Trust` is the CAs for
- * client certificates.
- */
+/** The two independent parts of the credentials: the node's own certificate and key, and the CAs for clients. */
 type Pair = Pick<TlsFiles, 'cert' | 'key'> & Pick<Credentials, 'certificate' | 'issuers'>
 type Trust = Pick<TlsFiles, 'ca'> & Pick<Credentials, 'authorities'>
 
@@ -180,10 +177,7 @@ function loadAuthorities(files: TlsFileLoader): Trust | undefined {
  * Parses the certificates of a PEM file, and returns the intact ones and any error. As in OpenSSL, a certificate must
  * begin at the start of a line, so a leading `#` comments it out.
  */
-function parseCertificates(text: string): {
-  readonly intact: readonly X509Certificate[]
-  readonly error: string | undefined
-} {
+function parseCertificates(text: string): { readonly intact: readonly X509Certificate[]; readonly error?: string } {
   const begin = '-----BEGIN CERTIFICATE-----'
   const blocks = text.split(new RegExp(`^${begin}`, 'm')).slice(1)
   const intact = blocks.flatMap((block) => orElse([], () => new X509Certificate(begin + block)))
@@ -194,13 +188,8 @@ function parseCertificates(text: string): {
       intact,
       error: `is not PEM, or holds no certificate: it needs a line "${begin}"; "openssl x509 -inform der -in FILE" converts a binary one`
     }
-  return {
-    intact,
-    error:
-      intact.length < blocks.length
-        ? 'holds a certificate that is damaged or cut short; copy the file again'
-        : undefined
-  }
+  if (intact.length === blocks.length) return { intact }
+  return { intact, error: 'holds a certificate that is damaged or cut short; copy the file again' }
 }
 
 function parseChain(text: string): readonly X509Certificate[] | string {

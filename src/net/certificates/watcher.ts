@@ -86,12 +86,7 @@ export class CredentialsWatcher {
     const { cert, key, ca } = this.#credentials.paths
     const reading = new Map<string, string | Error>()
     for (const path of ca === undefined ? [cert, key] : [cert, key, ca])
-      reading.set(
-        path,
-        await readFile(path)
-          .then(decodeText)
-          .catch((error: unknown) => error as Error)
-      )
+      reading.set(path, await readText(path).catch((error: unknown) => error as Error))
     const summary = summaryOf(reading)
     if (summary === this.#seen && summary !== this.#checked) {
       this.#checked = summary
@@ -148,5 +143,7 @@ export class CredentialsWatcher {
 /** The certificate of the chain that expires first. Clients reject the whole chain from then on. */
 const firstToExpireOf = ({ certificate, issuers }: Credentials): Credentials['certificate'] =>
   issuers.reduce((first, each) => (Date.parse(each.validTo) < Date.parse(first.validTo) ? each : first), certificate)
+
+const readText = async (path: string): Promise<string> => decodeText(await readFile(path))
 
 const summaryOf = (reading: Reading): string => [...reading.values()].map(String).join('\0')

@@ -47,45 +47,37 @@ function copyInput(buffer: Buffer, size: number): Buffer {
 export class SocketReader {
   readonly #socket: Socket
   readonly #take: OnData
-  readonly #isShared: boolean
-  readonly #usesStream: boolean
+  /** Whether the input is read into a buffer that other sockets use too. */
+  readonly isShared: boolean
+  /**
+   * Whether input may be buffered in the socket's stream, which then delivers it by 'data' events. That is so if the
+   * socket cannot use the shared buffer, and for TLS sockets: these pass on all TLS records of one read, even if they
+   * are paused after the first.
+   */
+  readonly usesStream: boolean
   #isReleased = false
 
   /** @param take is called with the received bytes, which it can keep: later reads do not overwrite them */
   constructor(socket: Socket, take: OnData) {
     this.#socket = socket
     this.#take = take
-    this.#isShared = useSharedBuffer(socket, this.#onread)
-    this.#usesStream = !this.#isShared || plainHandleOf(socket) === undefined
-    if (this.#isShared && this.#usesStream) keepStreamMethods(socket)
-    if (this.#usesStream) socket.on('data', take)
-  }
-
-  /** Whether the input is read into a buffer that other sockets use too. */
-  get isShared(): boolean {
-    return this.#isShared
-  }
-
-  /**
-   * Whether input may be buffered in the socket's stream, which then delivers it by 'data' events. That is so if the
-   * socket cannot use the shared buffer, and for TLS sockets: these pass on all TLS records of one read, even if they
-   * are paused after the first.
-   */
-  get usesStream(): boolean {
-    return this.#usesStream
+    this.isShared = useSharedBuffer(socket, this.#onread)
+    this.usesStream = !this.isShared || plainHandleOf(socket) === undefined
+    if (this.isShared && this.usesStream) keepStreamMethods(socket)
+    if (this.usesStream) socket.on('data', take)
   }
 
   /** Stops passing input to the callback. From now on, the socket can be read as an ordinary stream again. */
   release(): void {
     this.#isReleased = true
-    if (this.#usesStream) this.#socket.off('data', this.#take)
+    if (this.usesStream) this.#socket.off('data', this.#take)
   }
 
   /** Returns whether the socket should continue reading. */
   readonly #onread = (size: number, buffer: Buffer): boolean => {
     const bytes = copyInput(buffer, size)
     const socket = this.#socket
-    if (this.#isReleased || (this.#usesStream && (socket.readableFlowing !== true || socket.readableLength > 0)))
+    if (this.#isReleased || (this.usesStream && (socket.readableFlowing !== true || socket.readableLength > 0)))
       return socket.push(bytes)
     this.#take(bytes)
     return true
@@ -110,8 +102,11 @@ export function discardInput(socket: Socket, onInput: () => void): void {
 function useSharedBuffer(socket: Socket, onread: (size: number, buffer: Buffer) => boolean): boolean {
   const handle = inputHandleOf(socket)
   if (typeof handle?.useUserBuffer !== 'function') return false
-  fields ??= findOnreadSymbols(socket)
-  const { buffer, callback } = fields
+  fields ??= ['kBuffer', 'kBufferCb'].map((name) =>
+    Object.getOwnPropertySymbols(socket).find(({ description }) => description === name)
+  )
+  const buffer = fields[0]
+  const callback = fields[1]
   if (buffer === undefined || callback === undefined) return false
   shared ??= Buffer.allocUnsafeSlow(READ_BYTES)
   Reflect.set(socket, buffer, shared)
@@ -124,13 +119,4 @@ function useSharedBuffer(socket: Socket, onread: (size: number, buffer: Buffer) 
  * The socket fields in which `net` keeps `onread`. Looked up once rather than per socket, since some clients open a
  * connection for each request.
  */
-let fields: ReturnType<typeof findOnreadSymbols> | undefined
-
-function findOnreadSymbols(socket: Socket): {
-  readonly buffer: symbol | undefined
-  readonly callback: symbol | undefined
-} {
-  const symbols = Object.getOwnPropertySymbols(socket)
-  const named = (name: string): symbol | undefined => symbols.find(({ description }) => description === name)
-  return { buffer: named('kBuffer'), callback: named('kBufferCb') }
-}
+let fields: ReadonlyArray<symbol | undefined> | undefined

@@ -15,23 +15,19 @@ const NOTHING = Buffer.alloc(0)
  */
 const LINGER_MS = 1000
 
-export interface TlsGateOptions {
+export const tlsGateOptionsDefault = {
   /**
    * The timeout of a TLS handshake in ms, counted from accepting the connection. Arriving bytes do not extend it. Equal
    * to the timeout for a request's headers.
    */
-  readonly handshakeTimeoutMs: number
-  /** How often the certificate's files are polled, in ms. A change takes effect once two polls have seen it. */
-  readonly reloadIntervalMs: number
-  /** Whether a client at this address may connect without TLS. */
-  readonly mayBePlain: (address: string) => boolean
-}
-
-export const tlsGateOptionsDefault: TlsGateOptions = {
   handshakeTimeoutMs: 10_000,
+  /** How often the certificate's files are polled, in ms. A change takes effect once two polls have seen it. */
   reloadIntervalMs: 1000,
+  /** Whether a client at this address may connect without TLS. */
   mayBePlain: isLoopbackAddress
 }
+
+export type TlsGateOptions = Readonly<typeof tlsGateOptionsDefault>
 
 /** The server that receives a port's connections once the TLS handshake is complete, or plain TCP is allowed. */
 export interface Destination {
@@ -60,13 +56,7 @@ export class TlsGate {
   constructor(credentials: Credentials, log: Logger, options = tlsGateOptionsDefault) {
     this.#options = options
     this.#handshakes = new TlsHandshakeQueue(credentials, log)
-    this.#watcher = new CredentialsWatcher(
-      credentials,
-      (changed) => {
-        this.#handshakes.use(changed)
-      },
-      log
-    )
+    this.#watcher = new CredentialsWatcher(credentials, (changed) => this.#handshakes.use(changed), log)
     this.#watcher.start(options.reloadIntervalMs)
   }
 
