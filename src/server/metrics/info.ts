@@ -56,17 +56,18 @@ function fieldsOf(family: Family): Array<readonly [string, string | number]> {
   return [...fields]
 }
 
+const { HTTP: _http, ...INFO_TOPICS } = TOPICS
+
 const topic =
   (familiesOf: (readings: Readings) => Family[]) =>
   (readings: Readings): InfoSection =>
     Object.fromEntries(familiesOf(readings).flatMap(fieldsOf))
-const usedKinds = ({ node }: Readings): NonNullable<Readings['node']>['requests'] =>
-  node?.requests.filter(({ latencyMs }) => latencyMs.count > 0) ?? []
 
 /** The `Latencystats` section, in Redis' format, but with a line per kind of store request rather than per command. */
-function latencyStats(readings: Readings): InfoSection {
+function latencyStats({ node }: Readings): InfoSection {
+  const used = node?.requests.filter(({ latencyMs }) => latencyMs.count > 0) ?? []
   return Object.fromEntries(
-    usedKinds(readings).map(({ kind, latencyMs }) => [
+    used.map(({ kind, latencyMs }) => [
       `latency_percentiles_usec_${kind}`,
       pairs(
         [50, 99, 99.9].map((percent) => [`p${percent}`, (1000 * (latencyMs.quantile(percent / 100) ?? 0)).toFixed(3)])
@@ -81,16 +82,5 @@ function latencyStats(readings: Readings): InfoSection {
  */
 export const INFO_SECTIONS: Readonly<Record<string, (readings: Readings) => InfoSection>> = {
   Latencystats: latencyStats,
-  Node: topic(TOPICS.node),
-  Requests: topic(TOPICS.requests),
-  Pubsub: topic(TOPICS.pubsub),
-  Programs: topic(TOPICS.programs),
-  Transactions: topic(TOPICS.transactions),
-  Partitions: topic(TOPICS.partitions),
-  Disk: topic(TOPICS.disk),
-  Scrub: topic(TOPICS.scrub),
-  Queues: topic(TOPICS.queues),
-  Gossip: topic(TOPICS.gossip),
-  Runtime: topic(TOPICS.runtime),
-  TLS: topic(TOPICS.tls)
+  ...Object.fromEntries(Object.entries(INFO_TOPICS).map(([name, familiesOf]) => [name, topic(familiesOf)]))
 }

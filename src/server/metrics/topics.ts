@@ -1,6 +1,6 @@
 /**
- * Defines all metrics, grouped by topic. Each topic is also a section of Redis' `INFO`. Series are exported even while
- * they are 0, because Prometheus would otherwise miss their first increase.
+ * Defines all metrics, grouped by topic. Each topic but HTTP is a section of Redis' `INFO`. Series are exported even
+ * while they are 0, because Prometheus would otherwise miss their first increase.
  */
 import { performance } from 'node:perf_hooks'
 import { REQUEST_OUTCOMES } from '../../ports/index.ts'
@@ -510,17 +510,17 @@ function tls({ certificate }: Readings): Family[] {
 }
 
 export const TOPICS = {
-  node,
-  requests,
-  http,
-  pubsub,
-  programs,
-  transactions,
-  partitions,
-  disk,
-  scrub,
-  queues,
-  gossip,
-  runtime,
-  tls
+  Node: node,
+  Requests: requests,
+  HTTP: http,
+  Pubsub: pubsub,
+  Programs: programs,
+  Transactions: transactions,
+  Partitions: partitions,
+  Disk: disk,
+  Scrub: scrub,
+  Queues: queues,
+  Gossip: gossip,
+  Runtime: runtime,
+  TLS: tls
 } as const satisfies Record<string, (readings: Readings) => Family[]>
