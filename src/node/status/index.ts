@@ -14,25 +14,13 @@ export { partitionReports } from './partition-reports.ts'
 export { settingsReport } from './settings-report.ts'
 export { collectMeasurements, countRemembered, statusReport } from './status.ts'
 
-export interface StatusParts {
-  readonly surveys: Surveyor
-  readonly activity: ActivitySurvey
-  readonly clientSurvey: ClientSurvey
-  readonly kills: KillService
-  readonly transferProgress: ReplicaTransferProgress
-  readonly integrity: IntegrityReporter
-  readonly masterlessTime: MasterlessTimer
-  /** The current state of the node, from which reports are made. */
-  readonly view: () => NodeView
-}
+export type StatusParts = Readonly<ReturnType<typeof createStatus>>
 
 /** @param lifecycle whether the node is stopping or has failed, which only the driver knows */
-export function createStatus(
-  needs: StatusContext,
-  lifecycle: () => Pick<NodeView, 'stopping' | 'failed'>
-): StatusParts {
+export function createStatus(needs: StatusContext, lifecycle: () => Pick<NodeView, 'stopping' | 'failed'>) {
   const { turn } = needs
   const startedMs = turn.nowMs
+  /** The current state of the node, from which reports are made. */
   const view = (): NodeView => ({ ...needs, ...parts, ...lifecycle(), startedMs, nowMs: turn.nowMs })
   const activity = new ActivitySurvey(needs)
   const parts = {

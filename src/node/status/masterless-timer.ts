@@ -27,13 +27,9 @@ export class MasterlessTimer {
   tick(replicas: readonly Replica[], view: () => NodeView, nowMs: number): void {
     if (nowMs < this.#checkAtMs) return
     this.#checkAtMs = nowMs + CHECK_EVERY_MS
-    if (
-      replicas.some(
-        ({ partition, master, failure }) =>
-          master !== undefined && failure === undefined && partition !== SYSTEM_PARTITION
-      )
-    )
-      this.#sinceMs = undefined
+    const hasMaster = ({ partition, master, failure }: Replica): boolean =>
+      master !== undefined && failure === undefined && partition !== SYSTEM_PARTITION
+    if (replicas.some(hasMaster)) this.#sinceMs = undefined
     else this.measure(view())
   }
 
@@ -42,10 +38,8 @@ export class MasterlessTimer {
    * if any has a master now
    */
   measure(view: NodeView): number {
-    const {
-      cluster: { map },
-      nowMs
-    } = view
+    const { map } = view.cluster
+    const { nowMs } = view
     if (map === undefined) return 0
     this.#sinceMs = view.controlFigures().masterless() === map.partitions.length ? (this.#sinceMs ?? nowMs) : undefined
     return nowMs - (this.#sinceMs ?? nowMs)

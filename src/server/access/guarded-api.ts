@@ -32,6 +32,8 @@ import type { TimeSliceScheduler } from './time-slice.ts'
  */
 const COST_MS = { operation: 0.01, command: 0.05, watchTarget: 0.01, block: 0.02, blockByte: 0.00001 }
 
+type Slice = Pick<TimeSliceScheduler, 'charge'>
+
 const failed = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
 
 /**
@@ -96,12 +98,7 @@ function authorizeBlock(principal: Principal, { keys }: Block): KvErrorDetail | 
  * after its request was admitted. The call also carries the client's identity (`Requester`), so that the node can check
  * again later. The required permissions are those in `CALLS` and `REPORTS`.
  */
-export function guardedApi(
-  api: NodeApi,
-  principal: Principal,
-  client: Holder,
-  slice: Pick<TimeSliceScheduler, 'charge'>
-): NodeApi {
+export function guardedApi(api: NodeApi, principal: Principal, client: Holder, slice: Slice): NodeApi {
   const { invalidation, restrictedToken } = principal
   const requester: Requester = { client, invalidation, hasToken: isTokenName(principal.name), restrictedToken }
   return {
@@ -125,12 +122,7 @@ export function guardedApi(
   }
 }
 
-function guardedCalls(
-  api: CallMethods,
-  principal: Principal,
-  requester: Requester,
-  slice: Pick<TimeSliceScheduler, 'charge'>
-): CallMethods {
+function guardedCalls(api: CallMethods, principal: Principal, requester: Requester, slice: Slice): CallMethods {
   const own = (given: unknown): unknown => (isCallOptions(given) ? { ...given, requester } : given)
   const readableNow = (): ((key: PlacedKey) => boolean) => {
     const isInvalidated = principal.invalidation?.() !== undefined
@@ -155,12 +147,7 @@ function guardedCalls(
 const isCallOptions = (given: unknown): given is CallOptions =>
   typeof given === 'object' && given !== null && 'timeoutMs' in given
 
-function guardedStore(
-  store: StoreApi,
-  principal: Principal,
-  requester: Requester,
-  slice: Pick<TimeSliceScheduler, 'charge'>
-): StoreApi {
+function guardedStore(store: StoreApi, principal: Principal, requester: Requester, slice: Slice): StoreApi {
   // Copies the options and adds `requester`. Avoids object spread, which takes V8 microseconds if it has to add a
   // field.
   const own = (
@@ -209,12 +196,8 @@ function guardedStore(
         store.scan(request, own(options), callback)
     },
     clear: (request, options, callback) => {
-      if (
-        !rejectIfError(
-          principal.authorizePrefix('write', request.database, request.database === 'all' ? undefined : request.prefix),
-          callback
-        )
-      )
+      const prefix = request.database === 'all' ? undefined : request.prefix
+      if (!rejectIfError(principal.authorizePrefix('write', request.database, prefix), callback))
         store.clear(request, own(options), callback)
     },
     count: (database, options, callback) => {

@@ -11,11 +11,8 @@ interface Turns {
 
 interface Round {
   outcome?: Outcome<unknown>
-  /**
-   * The callbacks of the requests that wait for this shared computation's outcome. Undefined until the computation has
-   * begun.
-   */
-  waiting?: Array<(outcome: Outcome<unknown>) => void>
+  /** The requests that have had their turn, and wait for the outcome. */
+  readonly waiting: Array<(outcome: Outcome<unknown>) => void>
 }
 
 /**
@@ -46,28 +43,22 @@ export class RequestCoalescer {
     compute: () => Result | Promise<Result>,
     callback: (outcome: Outcome<Result>) => void
   ): void {
-    const round = this.#gathering.getOrInsert(key, {})
+    const round = this.#gathering.getOrInsert(key, { waiting: [] })
     const tell = callback as (outcome: Outcome<unknown>) => void
     turns.awaitSlice(() => {
       this.#slice.run(() => {
-        if (round.waiting === undefined) this.#begin(key, round, compute)
+        if (this.#gathering.get(key) === round) this.#begin(key, round, compute)
         if (round.outcome !== undefined) tell(round.outcome)
-        else
-          round.waiting?.push((outcome) => {
-            turns.inTurn(() => {
-              tell(outcome)
-            })
-          })
+        else round.waiting.push((outcome) => turns.inTurn(() => tell(outcome)))
       })
     }, 'wait')
   }
 
   #begin(key: string, round: Round, compute: () => unknown): void {
     this.#gathering.delete(key)
-    const waiting: Round['waiting'] = (round.waiting = [])
     const end = (outcome: Outcome<unknown>): void => {
       round.outcome = outcome
-      for (const tell of waiting) tell(outcome)
+      for (const tell of round.waiting) tell(outcome)
     }
     const fail = (thrown: unknown): void => {
       end(() => {
@@ -76,10 +67,7 @@ export class RequestCoalescer {
     }
     try {
       const result = compute()
-      if (result instanceof Promise)
-        result.then((value: unknown) => {
-          end(() => value)
-        }, fail)
+      if (result instanceof Promise) result.then((value: unknown) => end(() => value), fail)
       else end(() => result)
     } catch (thrown) {
       fail(thrown)
