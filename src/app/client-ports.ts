@@ -6,7 +6,7 @@ import type { MemoryBudgets, NodeApi } from '../ports/index.ts'
 import { nowMs, oncePerMs, wallClock } from '../runtime/index.ts'
 import { Authenticator, ClientLimiter } from '../server/access/index.ts'
 import type { AuthenticatorOptions } from '../server/access/index.ts'
-import { HttpServer, httpOptionsDefault, accessLog, CorsGuard } from '../server/http/index.ts'
+import { HttpServer, httpOptionsDefault, accessLog, corsGuard } from '../server/http/index.ts'
 import type { HttpOptions } from '../server/http/index.ts'
 import type { AdapterStats } from '../server/metrics/index.ts'
 import { RedisServer, redisOptionsDefault } from '../server/redis/index.ts'
@@ -81,7 +81,7 @@ export async function openClientPorts(
   )
   const { origins, advertisedHost, clientAddress, logLevel, hasAccessLog } = settings
   const middleware = [
-    new CorsGuard(origins, [advertisedHost, clientAddress?.host ?? advertisedHost]),
+    corsGuard(origins, [advertisedHost, clientAddress?.host ?? advertisedHost]),
     ...(hasAccessLog || logLevel === 'debug' ? [accessLog(log, gate.log, hasAccessLog ? 'info' : 'debug')] : [])
   ]
   const http = new HttpServer(

@@ -1,6 +1,6 @@
 export { statusByCode } from './response/error-status.ts'
 export { type HttpOptions, httpOptionsDefault } from './options.ts'
 export { accessLog } from './middleware/access-log.ts'
-export { CorsGuard } from './middleware/cors-guard.ts'
+export { corsGuard } from './middleware/cors-guard.ts'
 export { HttpServer } from './server.ts'
 export type { NewInvite } from './options.ts'

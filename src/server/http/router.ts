@@ -29,7 +29,7 @@ export function dispatch(exchange: Exchange): void {
 }
 
 /**
- * Whether this is a CORS preflight. The `CorsGuard` middleware has already rejected preflights from pages that are not
+ * Whether this is a CORS preflight. The `corsGuard` middleware has already rejected preflights from pages that are not
  * allowed to use this node.
  */
 const isPreflight = ({ method, headers }: IncomingMessage): boolean =>

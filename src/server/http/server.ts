@@ -28,7 +28,7 @@ import { accessControl } from './middleware/access-control.ts'
 import { clusterGuard } from './middleware/cluster-guard.ts'
 import { type Middleware, MiddlewareChain } from './middleware/hooks.ts'
 import { RequestCounter } from './middleware/request-counter.ts'
-import { CorsGuard } from './middleware/cors-guard.ts'
+import { corsGuard } from './middleware/cors-guard.ts'
 import { applyForwardedUpdate } from './store/watches-route.ts'
 
 /**
@@ -82,7 +82,7 @@ export class HttpServer {
     api: NodeApi,
     options: HttpOptions,
     log: Logger,
-    middleware: readonly Middleware[] = [new CorsGuard([], [])],
+    middleware: readonly Middleware[] = [corsGuard([], [])],
     other?: OtherProtocol,
     gate = new Authenticator(api, log, { limits: new ClientLimiter({ connectionsMax: options.connectionsMax }) })
   ) {

@@ -10,7 +10,7 @@ import { signProof } from '../../../src/server/access/index.ts'
 import { Prng, silentLogger } from '../../../src/base/index.ts'
 import type { Logger } from '../../../src/base/index.ts'
 import { HeadReader } from '../../../src/server/http/fast/head.ts'
-import { CorsGuard } from '../../../src/server/http/middleware/cors-guard.ts'
+import { corsGuard } from '../../../src/server/http/middleware/cors-guard.ts'
 import { splitPath } from '../../../src/server/http/paths.ts'
 import { paths } from '../../../src/server/http/routes/index.ts'
 import { newInvite } from '../../../src/app/invites.ts'
@@ -163,7 +163,7 @@ async function withTarget(seed: number, body: (target: FuzzTarget) => Promise<vo
     node,
     log,
     gate: { timeMs: () => signedAtMs, verify: signatures.verify },
-    middleware: [new CorsGuard([ORIGIN], [])],
+    middleware: [corsGuard([ORIGIN], [])],
     http: {
       timeMs: () => node.timeMs(),
       newInvite: () => newInvite({ api: node.api, signatures, secret: undefined }),

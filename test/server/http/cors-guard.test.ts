@@ -1,5 +1,5 @@
 import { describeKvError, silentLogger } from '../../../src/base/index.ts'
-import { CorsGuard, HttpServer, httpOptionsDefault } from '../../../src/server/http/index.ts'
+import { corsGuard, HttpServer, httpOptionsDefault } from '../../../src/server/http/index.ts'
 import { expect, suite } from '../../harness.ts'
 import { FakeNode } from './fake-node.ts'
 import { RawHttpClient, errorOf } from './fixture.ts'
@@ -16,9 +16,7 @@ async function withPages(
   origins: readonly string[],
   body: (send: Send, client: RawHttpClient) => Promise<void>
 ): Promise<void> {
-  const server = new HttpServer(new FakeNode(), httpOptionsDefault, silentLogger, [
-    new CorsGuard(origins, ['db.internal'])
-  ])
+  const server = new HttpServer(new FakeNode(), httpOptionsDefault, silentLogger, [corsGuard(origins, ['db.internal'])])
   const { port } = await server.listen('127.0.0.1', 0)
   const client = new RawHttpClient(port)
   try {
@@ -135,7 +133,7 @@ suite('web pages', ({ test }) => {
 
   test('that are allowed can read a stream', async () => {
     const node = new FakeNode()
-    const server = new HttpServer(node, httpOptionsDefault, silentLogger, [new CorsGuard([SHOP], [])])
+    const server = new HttpServer(node, httpOptionsDefault, silentLogger, [corsGuard([SHOP], [])])
     const { port } = await server.listen('127.0.0.1', 0)
     const pending = fetch(`http://127.0.0.1:${port}/v1/watch`, { headers: { origin: SHOP } })
     await node.scripted.watch({ kind: 'mark', position: '1' })
@@ -224,7 +222,7 @@ suite('web pages', ({ test }) => {
     }))
 
   test('are rejected for a `Referer` that is no URL, also when the check has been optimized', () => {
-    const pages = new CorsGuard([], [])
+    const pages = corsGuard([], [])
     // The bytes of this host name would be valid as UTF-8, but headers are Latin-1.
     const headers: Record<string, string> = {
       host: 'localhost',
@@ -232,7 +230,7 @@ suite('web pages', ({ test }) => {
       referer: 'http://\xc3\x80/'
     }
     const request = { method: 'GET', path: '/get', header: (name: string) => headers[name] } as Parameters<
-      CorsGuard['onRequest']
+      typeof pages.onRequest
     >[0]
     for (let count = 0; count < 50_000; count++) expect.is(pages.onRequest(request)?.code, 'origin_rejected')
   })

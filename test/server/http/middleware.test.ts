@@ -1,6 +1,6 @@
 import { RateLimitedLogger } from '../../../src/server/access/index.ts'
 import type { KvErrorDetail } from '../../../src/base/index.ts'
-import { CorsGuard, HttpServer, httpOptionsDefault } from '../../../src/server/http/index.ts'
+import { corsGuard, HttpServer, httpOptionsDefault } from '../../../src/server/http/index.ts'
 import { accessLog } from '../../../src/server/http/middleware/access-log.ts'
 import type { CompletedRequest, ArrivingRequest, Middleware } from '../../../src/server/http/middleware/hooks.ts'
 import { expect, suite } from '../../harness.ts'
@@ -45,7 +45,7 @@ async function withMiddleware(body: (parts: Parts) => Promise<void>): Promise<vo
   }
   const log = { debug: say, info: say, warn: say, error: say }
   const server = new HttpServer(node, { ...httpOptionsDefault, lingerMs: 50 }, log, [
-    new CorsGuard([], []),
+    corsGuard([], []),
     planted,
     accessLog(log, new RateLimitedLogger(log), 'debug')
   ])

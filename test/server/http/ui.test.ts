@@ -1,6 +1,6 @@
 import { gunzipSync } from 'node:zlib'
 import { silentLogger } from '../../../src/base/index.ts'
-import { CorsGuard, HttpServer, httpOptionsDefault } from '../../../src/server/http/index.ts'
+import { corsGuard, HttpServer, httpOptionsDefault } from '../../../src/server/http/index.ts'
 import { expect, suite } from '../../harness.ts'
 import { FakeNode } from './fake-node.ts'
 import { type RawResponse, RawHttpClient } from './fixture.ts'
@@ -10,7 +10,7 @@ const LINK = { ...BROWSER, 'Sec-Fetch-Site': 'cross-site', 'Sec-Fetch-Mode': 'na
 
 suite('the files of the web UI', ({ before, after, test }) => {
   const node = new FakeNode()
-  const server = new HttpServer(node, httpOptionsDefault, silentLogger, [new CorsGuard([], [])])
+  const server = new HttpServer(node, httpOptionsDefault, silentLogger, [corsGuard([], [])])
   let port = 0
   before(async () => {
     ;({ port } = await server.listen('127.0.0.1', 0))

@@ -15,85 +15,72 @@ const PREFLIGHT_SECONDS = 7200
  * Decides which web pages may use a node from a browser. Without this check, a page of any site could write to a node
  * on its visitor's machine, even if the node listens only on localhost. If the site also pointed its own host name at
  * that machine (DNS rebinding), its page could read all data too.
+ * @param origins origins of allowed pages, such as `https://shop.example`; `*` allows every page
+ * @param hosts host names of this node, besides `localhost` and IP addresses. The host names in `origins` are accepted
+ * too, because a proxy may serve a page and the node under one name
  */
-export class CorsGuard implements Middleware {
-  readonly #origins: ReadonlySet<string>
-  /** Host names in lower case that browsers may use for this node, besides `localhost` and IP addresses. */
-  readonly #hosts: ReadonlySet<string>
+export function corsGuard(
+  origins: readonly string[],
+  hosts: readonly string[]
+): Required<Pick<Middleware, 'onRequest'>> {
+  const listed = new Set<string | undefined>(origins)
+  const ofPages = origins.filter((origin) => /^https?:/.test(origin)).map((origin) => new URL(origin).hostname)
+  const ownHosts = new Set([...hosts, ...ofPages].map((host) => host.toLowerCase()))
+  const isAllowed = (origin: string | undefined): boolean => listed.has('*') || listed.has(origin)
 
-  /**
-   * @param origins origins of allowed pages, such as `https://shop.example`; `*` allows every page
-   * @param hosts host names of this node; the host names in `origins` are accepted too, because a proxy may serve a
-   * page and the node under one name
-   */
-  constructor(origins: readonly string[], hosts: readonly string[]) {
-    this.#origins = new Set(origins)
-    const ofPages = origins.filter((origin) => /^https?:/.test(origin)).map((origin) => new URL(origin).hostname)
-    this.#hosts = new Set([...hosts, ...ofPages].map((host) => host.toLowerCase()))
-  }
-
-  onRequest(request: ArrivingRequest): KvErrorDetail | undefined {
+  function onRequest(request: ArrivingRequest): KvErrorDetail | undefined {
     if (!isFromBrowser(request)) return undefined
     const origin = request.header('origin')
-    // Only requests without an allowed `Origin` have their `Host` header checked (`#checkUnlistedOrigin`). The others
-    // may skip that check, because the browser sets `Origin` and no page can forge it.
-    if (!this.#isAllowed(origin)) return this.#checkUnlistedOrigin(request, origin)
-    if (origin !== undefined) this.#addCorsHeaders(request, origin)
-    return undefined
-  }
-
-  /**
-   * Adds the headers that let an allowed page's script read the response. For a preflight request, they also list what
-   * the script may send.
-   */
-  #addCorsHeaders(request: ArrivingRequest, origin: string): void {
-    request.addHeader('Access-Control-Allow-Origin', origin)
-    request.addHeader('Access-Control-Expose-Headers', READABLE_HEADERS)
-    request.addHeader('Vary', 'Origin')
-    // Scripts need this header for requests with cookies, and `sendBeacon` always sends cookies. Only pages that are
-    // listed by name get the header, not those allowed by `*`. GoKeyDB itself ignores cookies, but a proxy in front of
-    // it may use them to authenticate visitors.
-    if (this.#origins.has(origin)) request.addHeader('Access-Control-Allow-Credentials', 'true')
-    const method = request.header('access-control-request-method')
-    if (request.method !== 'OPTIONS' || method === undefined) return
-    const headers = request.header('access-control-request-headers') ?? 'Content-Type'
-    request.addHeader('Access-Control-Allow-Methods', method)
-    request.addHeader('Access-Control-Allow-Headers', headers)
-    request.addHeader('Access-Control-Max-Age', PREFLIGHT_SECONDS)
-    // Browsers request this permission before a page from the public internet may use a server in a private network.
-    if (request.header('access-control-request-private-network') !== undefined)
-      request.addHeader('Access-Control-Allow-Private-Network', 'true')
-  }
-
-  /**
-   * Checks a request whose `Origin` is missing or not allowed. Returns undefined if other headers show that it is safe
-   * to accept.
-   */
-  #checkUnlistedOrigin(request: ArrivingRequest, origin: string | undefined): KvErrorDetail | undefined {
+    // An allowed `Origin` needs no check of `Host`, because the browser sets `Origin` and no page can forge it.
+    if (isAllowed(origin)) {
+      if (origin !== undefined) addCorsHeaders(request, origin, listed.has(origin))
+      return undefined
+    }
     const host = request.header('host') ?? ''
-    if (!this.#isOwnHost(host)) return { code: 'host_unknown', host: quote(host) }
+    if (!isOwnHost(host, ownHosts)) return { code: 'host_unknown', host: quote(host) }
     if (isLinkToUi(request, origin)) return undefined
     // Browsers send no `Origin` for links and pictures, so only `Referer` names the page. `Host` is checked above even
     // if `Referer` is allowed, because an allowed page could link to an attacker's host name that resolves to this
     // node. The browser would treat the response as part of the attacker's site, and let that site's pages read it.
     const referer = originOf(request.header('referer'))
-    if (isFromOwnPage(request, host, origin) || (origin === undefined && this.#isAllowed(referer))) return undefined
+    if (isFromOwnPage(request, host, origin) || (origin === undefined && isAllowed(referer))) return undefined
     const from = origin ?? referer ?? 'null' // browsers send the text `null` for a page that hides its origin
     return { code: 'origin_rejected', origin: from === 'null' ? undefined : quote(from) }
   }
 
-  #isAllowed(origin: string | undefined): boolean {
-    return this.#origins.has('*') || (origin !== undefined && this.#origins.has(origin))
-  }
+  return { onRequest }
+}
 
-  #isOwnHost(host: string): boolean {
-    const name = host
-      .replace(/:\d*$/, '')
-      .replace(/^\[(.*)\]$/, '$1')
-      .replace(/\.$/, '')
-      .toLowerCase()
-    return isIP(name) !== 0 || name === 'localhost' || name.endsWith('.localhost') || this.#hosts.has(name)
-  }
+/**
+ * Adds the headers that let an allowed page's script read the response. For a preflight request, they also list what
+ * the script may send.
+ */
+function addCorsHeaders(request: ArrivingRequest, origin: string, isListed: boolean): void {
+  request.addHeader('Access-Control-Allow-Origin', origin)
+  request.addHeader('Access-Control-Expose-Headers', READABLE_HEADERS)
+  request.addHeader('Vary', 'Origin')
+  // Scripts need this header for requests with cookies, and `sendBeacon` always sends cookies. Only pages that are
+  // listed by name get the header, not those allowed by `*`. GoKeyDB itself ignores cookies, but a proxy in front of
+  // it may use them to authenticate visitors.
+  if (isListed) request.addHeader('Access-Control-Allow-Credentials', 'true')
+  const method = request.header('access-control-request-method')
+  if (request.method !== 'OPTIONS' || method === undefined) return
+  const headers = request.header('access-control-request-headers') ?? 'Content-Type'
+  request.addHeader('Access-Control-Allow-Methods', method)
+  request.addHeader('Access-Control-Allow-Headers', headers)
+  request.addHeader('Access-Control-Max-Age', PREFLIGHT_SECONDS)
+  // Browsers request this permission before a page from the public internet may use a server in a private network.
+  if (request.header('access-control-request-private-network') !== undefined)
+    request.addHeader('Access-Control-Allow-Private-Network', 'true')
+}
+
+function isOwnHost(host: string, ownHosts: ReadonlySet<string>): boolean {
+  const name = host
+    .replace(/:\d*$/, '')
+    .replace(/^\[(.*)\]$/, '$1')
+    .replace(/\.$/, '')
+    .toLowerCase()
+  return isIP(name) !== 0 || name === 'localhost' || name.endsWith('.localhost') || ownHosts.has(name)
 }
 
 /**

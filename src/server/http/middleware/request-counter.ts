@@ -5,19 +5,16 @@ const none = (): RouteCounts => ({ '2xx': 0, '4xx': 0, '5xx': 0, responseBytes: 
 
 /** Counts the responses of each route by the class of their status, for `/status` and `/metrics`. */
 export class RequestCounter implements Middleware {
-  readonly #byPath: ReadonlyMap<string, RouteCounts>
-  /**
-   * The counters for malformed requests and unknown paths. They share one entry, because a client could invent any
-   * number of paths.
-   */
+  /** For malformed requests and unknown paths. They share one entry, because a client could invent any number of paths. */
   readonly #others = none()
+  readonly byPath: ReadonlyMap<string, RouteCounts>
 
-  constructor(paths: Iterable<string>) {
-    this.#byPath = new Map(Array.from(paths, (path) => [path, none()] as const))
+  constructor(paths: readonly string[]) {
+    this.byPath = new Map(paths.map((path) => [path, none()])).set('other', this.#others)
   }
 
   onResponse({ path, status, responseBytes, durationMs }: CompletedRequest): void {
-    const counts = this.#byPath.get(path) ?? this.#others
+    const counts = this.byPath.get(path) ?? this.#others
     if (status < 400) counts['2xx']++ // 304 is a success too
     else if (status < 500) counts['4xx']++
     else counts['5xx']++
@@ -30,17 +27,13 @@ export class RequestCounter implements Middleware {
    * HTTP status that the error would have had as a response of its own.
    */
   countInnerError(path: string, status: number): void {
-    const counts = this.#byPath.get(path) ?? this.#others
+    const counts = this.byPath.get(path) ?? this.#others
     counts[status < 500 ? '4xx' : '5xx']++
-  }
-
-  all(): ReadonlyMap<string, Readonly<RouteCounts>> {
-    return new Map([...this.#byPath, ['other', this.#others]])
   }
 
   /** The counts of each path that has had a request. */
   report(): Readonly<Record<string, Readonly<RouteCounts>>> {
-    const used = [...this.all()].filter(([, counts]) => counts['2xx'] + counts['4xx'] + counts['5xx'] > 0)
+    const used = [...this.byPath].filter(([, counts]) => counts['2xx'] + counts['4xx'] + counts['5xx'] > 0)
     return Object.fromEntries(used.map(([path, counts]) => [path, { ...counts, totalMs: Math.round(counts.totalMs) }]))
   }
 }

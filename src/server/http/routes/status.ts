@@ -90,7 +90,7 @@ function metrics(exchange: Exchange): void {
         status: exchange.api.status(),
         node: exchange.api.measurements(),
         budgets: gate.limits.uses(),
-        routes: counts.all()
+        routes: counts.byPath
       })
       const sinceMs = performance.now()
       const bytes = Buffer.from(await writing)
