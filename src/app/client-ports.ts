@@ -131,7 +131,7 @@ export async function openClientPorts(
     /** Makes clients reconnect to other nodes. */
     drain: () => {
       isDraining = true
-      http.drainFor(CLOSE_CONNECTIONS_MS)
+      http.drain(CLOSE_CONNECTIONS_MS)
       redis.drain()
     },
     /**

@@ -191,23 +191,14 @@ export class HttpServer {
    * served. Clients with persistent connections thus move to other nodes before this server stops, and do not send
    * requests on closing connections. Watches end and report the position to resume from, and long polls get their
    * responses now.
+   * @param forMs allows keep-alive again after this time. A client that is still here by then has no other node. Without
+   * keep-alive, it would reconnect for each request, and could fail to connect just as the port closes
    */
-  drain(): void {
+  drain(forMs?: number): void {
     clearTimeout(this.#drainTimer)
     this.#shared.stopping = true
     for (const finish of this.#shared.finishers.values()) finish()
-  }
-
-  /**
-   * Ends long-lived requests and disables keep-alive, so that clients move to other nodes. After `forMs`, allows
-   * keep-alive again until the server stops. A client that is still here after `forMs` has no other node to switch to.
-   * Without keep-alive, it would reconnect for each request, and could fail to connect just as the port closes.
-   */
-  drainFor(forMs: number): void {
-    this.drain()
-    this.#drainTimer = setTimeout(() => {
-      this.#shared.stopping = false
-    }, forMs).unref()
+    if (forMs !== undefined) this.#drainTimer = setTimeout(() => (this.#shared.stopping = false), forMs).unref()
   }
 
   /**

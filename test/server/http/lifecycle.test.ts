@@ -262,7 +262,7 @@ suite('stopping', ({ test }) => {
     const { server, port } = await startFixture()
     const client = new RawHttpClient(port).send(get('a'))
     await client.readResponse()
-    server.drainFor(20)
+    server.drain(20)
     expect.is((await client.send(get('a')).readResponse()).headers.get('connection'), 'close')
     await pause(50)
     const back = [get('a'), livez].map((request) => new RawHttpClient(port).send(request))
@@ -292,7 +292,7 @@ suite('stopping', ({ test }) => {
 
   test('the end of a limited drain does not end an unlimited drain that began later', () =>
     withFixture({}, async ({ server, port }) => {
-      server.drainFor(20)
+      server.drain(20)
       server.drain()
       await pause(60)
       expect.is((await new RawHttpClient(port).send(get('a')).readResponse()).headers.get('connection'), 'close')

@@ -43,25 +43,21 @@ export const statusByCode = {
   disk_full: 507
 } as const satisfies Record<KvErrorCode, number>
 
-/** Seconds for `Retry-After`, or undefined if a retry alone does not help. */
-export function retryAfterSeconds(detail: KvErrorDetail): number | undefined {
-  switch (detail.code) {
-    case 'client_limited':
-    case 'overloaded':
-      return Math.max(1, Math.ceil(detail.retryAfterSeconds))
-    // The retry delay is short: an election takes a second or two, and so does a start or restart of a process.
-    case 'no_quorum':
-    case 'not_ready':
-    case 'stopping':
-    case 'untimely':
-      return 1
-    // The retry delay is long, because an operator has to repair the disk first.
-    case 'storage_failed':
-      return 10
-    default:
-      return undefined
-  }
+const RETRY_AFTER_SECONDS: Partial<Record<KvErrorCode, number>> = {
+  // An election takes a second or two, and so does a start or restart of a process.
+  no_quorum: 1,
+  not_ready: 1,
+  stopping: 1,
+  untimely: 1,
+  // An operator has to repair the disk first.
+  storage_failed: 10
 }
+
+/** Seconds for `Retry-After`, or undefined if a retry alone does not help. */
+export const retryAfterSeconds = (detail: KvErrorDetail): number | undefined =>
+  detail.code === 'client_limited' || detail.code === 'overloaded'
+    ? Math.max(1, Math.ceil(detail.retryAfterSeconds))
+    : RETRY_AFTER_SECONDS[detail.code]
 
 const keyMissingText = text({ code: 'key_missing' })
 /** Caches the JSON of the last error, because a flood of requests is rejected with the same error again and again. */

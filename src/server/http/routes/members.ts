@@ -1,11 +1,12 @@
 import * as v from 'valibot'
 import { memoize } from '../../../base/index.ts'
-import type { NodeApi, PartitionReport, Picture } from '../../../ports/index.ts'
+import type { NodeApi, PartitionReport } from '../../../ports/index.ts'
 import { memberSchema } from '../../../ports/reports/index.ts'
 import { type Route, respondToChange, changeResponses, changeRoute, s, timeout } from '../declaration/index.ts'
 import { hasQueryFlag } from '../request/form.ts'
 import { jsonBytes } from '../response/to-json.ts'
 import { timeMsOf } from './tokens.ts'
+import { survey } from './partitions.ts'
 
 const routesSchema = s.array(
   s.object({ lastBucket: s.integer(), members: s.array(s.string(), 'The master first, or else the preferred one.') }),
@@ -63,11 +64,7 @@ export const memberRoutes: Route[] = [
         return exchange.report('routes', () => jsonBytes({ members: api.members(), routes: routesOf(api) }))
       if (!hasQueryFlag(exchange.query, 'verbose')) return exchange.report('members', () => membersJson(api.members()))
       // This queries every member for its status, and takes a second if one does not respond.
-      exchange.report('surveyed members', () =>
-        new Promise<Picture>((resolve) => api.survey({ sections: ['members'] }, resolve)).then(({ members }) =>
-          membersJson(members)
-        )
-      )
+      exchange.report('surveyed members', async () => membersJson(await survey(api, 'members')))
     }
   },
   memberChange('leave', 'Let a member transfer its replicas and leave'),

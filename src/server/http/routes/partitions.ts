@@ -1,10 +1,13 @@
-import type { Picture } from '../../../ports/index.ts'
+import type { NodeApi } from '../../../ports/index.ts'
 import { partitionSchema } from '../../../ports/reports/index.ts'
 import { memoize } from '../../../base/index.ts'
 import { route, s } from '../declaration/index.ts'
 import { jsonBytes } from '../response/to-json.ts'
 
 const partitionsJson = memoize((found: readonly object[]) => jsonBytes({ partitions: found }))
+
+export const survey = (api: NodeApi, section: 'members' | 'partitions'): Promise<readonly object[]> =>
+  new Promise((resolve) => api.survey({ sections: [section] }, (picture) => resolve(picture[section])))
 
 export const partitionRoutes = [
   route({
@@ -15,11 +18,7 @@ export const partitionRoutes = [
     responses: { 200: s.object({ partitions: s.array(partitionSchema) }) },
     handle(exchange) {
       // The node queries the other members for the partitions that they lead.
-      exchange.report('partitions', () =>
-        new Promise<Picture>((resolve) => exchange.api.survey({ sections: ['partitions'] }, resolve)).then(
-          ({ partitions }) => partitionsJson(partitions)
-        )
-      )
+      exchange.report('partitions', async () => partitionsJson(await survey(exchange.api, 'partitions')))
     }
   })
 ]
