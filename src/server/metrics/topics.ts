@@ -78,7 +78,7 @@ function requests({ status, node, redis }: Readings): Family[] {
     counter(
       'block_keys_total',
       'Keys in the blocks of imports and restores, by what became of them.',
-      Object.entries(node.blockKeys).map(([result, count]): Sample => [{ result }, count])
+      by('result', node.blockKeys)
     ),
     gauge(
       'requests_waiting',
@@ -192,6 +192,8 @@ function http({ routes = new Map() }: Readings): Family[] {
   ]
 }
 
+type ReplicaFigure = Exclude<keyof ReplicaMeasurement, 'role'>
+
 const isUnhealthy = ({ role, slavesBehind }: ReplicaMeasurement): boolean =>
   (role !== 'master' && role !== 'slave') || slavesBehind > 0
 
@@ -199,18 +201,19 @@ function partitions({ status, node }: Readings): Family[] {
   if (status === undefined || node === undefined) return []
   const replicas = node.replicas()
   const backup = node.backup()
-  const sum = (valueOf: (replica: ReplicaMeasurement) => number): number =>
-    replicas.reduce((total, replica) => total + valueOf(replica), 0)
-  const most = (valueOf: (replica: ReplicaMeasurement) => number): number =>
-    replicas.reduce((max, replica) => Math.max(max, valueOf(replica)), 0)
-  const byRole = (roles: readonly string[], valueOf: (replica: ReplicaMeasurement) => number): Sample[] =>
-    roles.map((role) => [{ role }, sum((replica) => (replica.role === role ? valueOf(replica) : 0))])
+  const sum = (figure: ReplicaFigure, of = replicas): number => of.reduce((total, each) => total + each[figure], 0)
+  const most = (figure: ReplicaFigure): number => replicas.reduce((max, each) => Math.max(max, each[figure]), 0)
+  const withRole = Object.groupBy(replicas, ({ role }) => role)
+  const counts = ROLES.map((role): Sample => [{ role }, withRole[role]?.length ?? 0])
+  const byRole = (figure: ReplicaFigure): Sample[] =>
+    by('role', { master: sum(figure, withRole.master ?? []), slave: sum(figure, withRole.slave ?? []) })
   // Picks the replicas that get their own series, unhealthy ones first. While all are healthy the selection is stable,
   // so Prometheus gets no new series.
-  const detailed = [...replicas.filter(isUnhealthy), ...replicas.filter((replica) => !isUnhealthy(replica))].slice(
-    0,
-    DETAILED_REPLICAS_MAX
-  )
+  const unhealthyFirst = replicas.toSorted((a, b) => Number(isUnhealthy(b)) - Number(isUnhealthy(a)))
+  const detailed = unhealthyFirst.slice(0, DETAILED_REPLICAS_MAX)
+  const detailedMasters = detailed.filter(({ role }) => role === 'master')
+  const byPartition = (figure: ReplicaFigure, of = detailed): Sample[] =>
+    of.map((each) => [{ partition: each.partition }, each[figure]])
   return [
     gauge('partitions', 'Partitions of the cluster.', status.partitions.count),
     gauge(
@@ -221,39 +224,31 @@ function partitions({ status, node }: Readings): Family[] {
     gauge(
       'partition_time_ahead_seconds',
       "By how much the time of any replica here is ahead of the cluster's, after clocks were set back.",
-      most(({ aheadMs }) => aheadMs) / 1000
+      most('aheadMs') / 1000
     ),
     gauge('backup_age_seconds', "The age of the continuous backup's newest point.", backup && backup.ageMs / 1000),
     gauge('backup_interval_seconds', 'The interval between backup points.', backup && backup.everyMs / 1000),
-    gauge(
-      'replicas',
-      'Replicas on this node, by role.',
-      byRole(ROLES, () => 1)
-    ),
+    gauge('replicas', 'Replicas on this node, by role.', counts),
     gauge(
       'keys',
       'Keys in the replicas on this node, by role. The masters of all nodes add up to the keys of the cluster.',
-      byRole(['master', 'slave'], ({ keyCount }) => keyCount)
+      byRole('keyCount')
     ),
-    gauge(
-      'data_bytes',
-      'Size of both kinds of keys and their values.',
-      byRole(['master', 'slave'], ({ storedBytes }) => storedBytes)
-    ),
+    gauge('data_bytes', 'Size of both kinds of keys and their values.', byRole('storedBytes')),
     gauge(
       'keys_to_remove',
       'Keys in those replicas that have expired or were cleared, and are still on the disk.',
-      byRole(['master', 'slave'], ({ deadKeyCount }) => deadKeyCount)
+      byRole('deadKeyCount')
     ),
     gauge(
       'collection_bytes',
       "Size of the records that collections in those replicas have besides their keys' own.",
-      byRole(['master', 'slave'], ({ treeBytes }) => treeBytes)
+      byRole('treeBytes')
     ),
     gauge(
       'collections_to_remove',
       'Deleted collections in those replicas, or parts of them, that are still on the disk.',
-      byRole(['master', 'slave'], ({ garbageCount }) => garbageCount)
+      byRole('garbageCount')
     ),
     counter(
       'elections_won_total',
@@ -268,42 +263,30 @@ function partitions({ status, node }: Readings): Family[] {
     gauge(
       'replication_lag_entries',
       'The most committed log entries that a slave of a master on this node lacks.',
-      most(({ lagEntries }) => lagEntries)
+      most('lagEntries')
     ),
     gauge(
       'apply_lag_entries',
       'The most committed log entries that a replica on this node has not applied.',
-      most(({ unappliedEntries }) => unappliedEntries)
+      most('unappliedEntries')
     ),
     gauge(
       'slaves_behind',
       'Voting slaves of masters on this node that do not respond or have not caught up.',
-      sum(({ slavesBehind }) => slavesBehind)
+      sum('slavesBehind')
     ),
-    gauge(
-      'slaves_filling',
-      'Slaves to which masters on this node are sending a snapshot.',
-      sum(({ slavesFilling }) => slavesFilling)
-    ),
+    gauge('slaves_filling', 'Slaves to which masters on this node are sending a snapshot.', sum('slavesFilling')),
     gauge(
       'partition_role',
       `Always 1. For at most ${DETAILED_REPLICAS_MAX} replicas on this node, those in trouble first.`,
       detailed.map(({ partition, role }) => [{ partition, role }, 1])
     ),
-    gauge(
-      'partition_term',
-      'The Raft term of those replicas.',
-      detailed.map(({ partition, term }) => [{ partition }, term])
-    ),
-    gauge(
-      'partition_keys',
-      'The keys of those replicas.',
-      detailed.map(({ partition, keyCount }) => [{ partition }, keyCount])
-    ),
+    gauge('partition_term', 'The Raft term of those replicas.', byPartition('term')),
+    gauge('partition_keys', 'The keys of those replicas.', byPartition('keyCount')),
     gauge(
       'partition_lag_entries',
       'For the masters among those replicas: the committed log entries that the slowest slave lacks.',
-      detailed.filter(({ role }) => role === 'master').map(({ partition, lagEntries }) => [{ partition }, lagEntries])
+      byPartition('lagEntries', detailedMasters)
     )
   ]
 }
