@@ -2,7 +2,7 @@
 import { ActivitySurvey } from './activity-survey.ts'
 import { ClientSurvey } from './client-survey.ts'
 import type { NodeView, StatusContext } from './context.ts'
-import { IntegrityReporter } from './integrity-reporter.ts'
+import { createIntegrityReporter } from './integrity-reporter.ts'
 import { KillService } from './kill-service.ts'
 import { MasterlessTimer } from './masterless-timer.ts'
 import { Surveyor } from './survey.ts'
@@ -29,7 +29,7 @@ export function createStatus(needs: StatusContext, lifecycle: () => Pick<NodeVie
     clientSurvey: new ClientSurvey(needs),
     kills: new KillService(needs),
     transferProgress: new ReplicaTransferProgress(needs),
-    integrity: new IntegrityReporter(needs),
+    integrity: createIntegrityReporter(needs),
     masterlessTime: new MasterlessTimer()
   }
   return { ...parts, view }
