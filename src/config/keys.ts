@@ -14,10 +14,7 @@ import { chooseTls } from './tls.ts'
 import type { TlsPaths } from './tls.ts'
 import { readTuning } from './tuning.ts'
 
-/**
- * The value of every key of the configuration file, each validated on its own. A value is undefined if it was not given
- * or is invalid.
- */
+/** Each key's value, validated on its own. Undefined if it was not given or is invalid. */
 export interface ConfigKeys extends GivenSettings {
   /** Whether the configuration gives a partition count, even an invalid one. */
   readonly partitionsGiven: boolean

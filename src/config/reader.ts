@@ -37,10 +37,7 @@ export interface KeyOverride {
   readonly key: string
   /** The name of the environment variable or flag that gave the value, for error messages. */
   readonly source: string
-  /**
-   * The value of the flag or environment variable, as text. There is more than one element only if the configuration
-   * key holds a list.
-   */
+  /** There is more than one only if the key holds a list. */
   readonly texts: readonly string[]
   readonly rank: 1 | 2
 }

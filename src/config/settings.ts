@@ -25,10 +25,7 @@ import { snakeCase } from './tuning.ts'
 /** How a key is read from its section, and whether a flag or an environment variable can set it too. */
 interface SettingReader<Given> {
   readonly read: (section: MappingReader, key: string) => Given
-  /**
-   * Whether the setting's command-line flag or environment variable holds a single value or a list. Undefined if the
-   * setting can only be given in the configuration file.
-   */
+  /** What the setting's flag or variable holds. Undefined if the setting can only be given in the file. */
   readonly asText: 'one' | 'list' | undefined
 }
 

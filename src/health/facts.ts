@@ -59,10 +59,7 @@ export interface Facts {
   readonly partitioning?: Pick<PartitioningReport, 'auto' | 'advice'>
   /** The cluster's state as this node sees it. Undefined if the node belongs to no cluster yet. */
   readonly state: ClusterState | undefined
-  /**
-   * The status report that each member last sent in response to a query of this node. Empty before the first such
-   * query.
-   */
+  /** Each member's last response to a survey. Empty before the first one. */
   readonly surveyed: readonly SurveyedFacts[]
   /** The ids of the partitions that have had no master, or a quorum in doubt, for longer than an election takes. */
   readonly overdue: ReadonlySet<number>

@@ -13,10 +13,7 @@ export class ScriptRunState {
   json: Map<string, number | boolean> | undefined
   /** The error that has ended the script, as its client gets it. */
   error: ByteString | undefined
-  /**
-   * The JavaScript exception that a Redis command has thrown, and that has interrupted the script. Undefined if there
-   * was none.
-   */
+  /** Set if a Redis command has thrown a JavaScript exception, which has interrupted the script. */
   interruption: { readonly thrown: unknown } | undefined
 
   constructor(call: ScriptCall, isReadOnly: boolean) {

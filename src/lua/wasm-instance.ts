@@ -14,10 +14,7 @@ const MEMORY_BYTES_MAX = 64 * 2 ** 20
 const PAGE_BYTES = 65_536
 const GROWTH_BYTES = 4 * 2 ** 20
 const SCRATCH_BYTES = 16_384
-/**
- * The limits of the cache for strings read from WebAssembly memory: its number of slots, and the longest string that it
- * stores.
- */
+/** The cache for strings that are read from WebAssembly memory. `bytesMax` limits each string. */
 const STRING_CACHE = { slotCount: 2048, bytesMax: 64 } as const
 
 /**
@@ -58,10 +55,7 @@ export class LuaWasmInstance {
   /** The address of scratch memory for output parameters of the C API: a `size_t` or a `lua_Debug`. */
   readonly out: Pointer
   budget: ScriptTimeBudget | undefined
-  /**
-   * The nesting depth of the protected calls (such as `pcall`) and coroutines that are in progress in the Lua
-   * interpreter.
-   */
+  /** The nesting depth of the protected calls (such as `pcall`) and coroutines in progress. */
   protectedDepth = 0
   /** A script that needs more memory than this has to run in the worker thread. */
   inlineBytesMax = Infinity

@@ -40,22 +40,15 @@ export class HeapGrowthTuner {
   #collectedMs = -Infinity
   /** The peak size of the old generation since the last full collection, in bytes. */
   #peakBytes = 0
-  /**
-   * How many full garbage collections in a row seem to have been triggered by the allocation of buffers, not by growth
-   * of the JavaScript heap.
-   */
+  /** How many full collections in a row seem to have been triggered by buffers, not by objects. */
   #forBuffersCount = 0
 
-  /**
-   * Records a young collection.
-   * @param oldBytes the size of the old generation's objects after the collection
-   */
+  /** @param oldBytes the size of the old generation's objects after the collection */
   recordYoungCollection(oldBytes: number): void {
     this.#peakBytes = Math.max(this.#peakBytes, oldBytes)
   }
 
   /**
-   * Records a full collection.
    * @param youngBytes the size of one half of the young generation
    * @returns by how many percent the heap may grow from now on
    */

@@ -62,10 +62,7 @@ export class ActivitySurvey {
     return this.#clients.length
   }
 
-  /**
-   * Requests a report on the client traffic of the whole cluster.
-   * @param callback called once, after `ROUND_MS_MAX` at the latest
-   */
+  /** @param callback called once, after `ROUND_MS_MAX` at the latest */
   request(nowMs: number, callback: ActivityCallback): void {
     const { map } = this.#node.cluster
     if (map === undefined) return callback(undefined)

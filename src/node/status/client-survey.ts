@@ -40,10 +40,7 @@ export class ClientSurvey {
     this.#timer = node.timers.add('survey clients', (nowMs) => this.#survey(nowMs))
   }
 
-  /**
-   * Requests the other members' named Redis connections.
-   * @param callback receives the replies to a query that is sent after this call
-   */
+  /** @param callback receives the replies to a query that is sent after this call */
   request(callback: ClientsCallback): void {
     this.#waiting.push(callback)
     if (!this.#isInFlight) this.#timer.throttle(ROUND_EVERY_MS)

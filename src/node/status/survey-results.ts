@@ -2,7 +2,6 @@ import type { MemberId, PartitionId, Term } from '../../base/index.ts'
 import type { ClusterMap, MasteredPartition, NodeCondition } from '../../../protocols/cluster/index.ts'
 import type { RpcReply } from '../cluster/index.ts'
 
-/** A node's response to a survey. */
 export type SurveyResponse = RpcReply<'survey'>
 
 /** The statement that a member is the master of a partition in a term. */

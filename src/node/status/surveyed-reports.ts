@@ -16,10 +16,6 @@ import { readinessReport } from './readiness.ts'
 import { partitionReports } from './partition-reports.ts'
 import type { NodeView } from './context.ts'
 
-/**
- * This node's response to a survey, in which a node queries the other members about their condition and the partitions
- * that they are master of.
- */
 export function surveyResponse(view: NodeView, wantsReported: boolean): SurveyResponse {
   const mastered: MasteredPartition[] = []
   const reported: ReportedMaster[] = []

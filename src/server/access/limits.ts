@@ -110,7 +110,6 @@ export class ClientLimiter {
     return [...this.#budgets].map(([resource, { held, max }]) => ({ ...SHOWN_AS[resource], used: held, limit: max }))
   }
 
-  /** The number of clients whose resource usage is currently tracked. */
   get clientCount(): number {
     return this.#clients.size
   }
@@ -215,11 +214,7 @@ export class ConnectionPermit {
     return undefined
   }
 
-  /**
-   * Counts a request of the connection's client.
-   * @param nowMs by `performance.now()`
-   * @returns the error if it is rejected
-   */
+  /** Like `ClientUsage.countRequest`, but also rejects the request while load is being shed. */
   countRequest(nowMs: number): KvErrorDetail | undefined {
     return this.#limits.slice.isShedding ? NO_TIME_LEFT : this.client.countRequest(nowMs)
   }
@@ -238,10 +233,7 @@ export class ConnectionPermit {
     this.#limits.slice.wait(this.isAnonymous ? this.#block : this.client.name, resume, ifLate)
   }
 
-  /**
-   * Runs `step` for this connection, and charges its duration to the time slice: the time that client requests may use
-   * in one event loop iteration. If the current slice is used up, `step` runs in a later one.
-   */
+  /** Runs `step` in this time slice, or in a later one if this one is used up. */
   inTurn(step: () => void): void {
     const { slice } = this.#limits
     if (slice.isOver)

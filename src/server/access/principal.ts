@@ -46,10 +46,7 @@ export class Principal {
   readonly isAdmin: boolean
   /** The permissions as granted, for showing them to the client. */
   readonly permissions: Permissions
-  /**
-   * A function that returns an error once the client's permissions have ended, as by a revocation. The field is undefined
-   * for a principal that cannot become invalid.
-   */
+  /** Returns an error once the permissions have ended, as by a revocation. Undefined if they cannot end. */
   readonly invalidation: (() => KvErrorDetail | undefined) | undefined
   readonly #readable: readonly Pattern[]
   readonly #writable: readonly Pattern[]

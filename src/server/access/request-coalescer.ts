@@ -22,10 +22,7 @@ interface Round {
  */
 export class RequestCoalescer {
   readonly #slice: TimeSliceScheduler
-  /**
-   * By key, the groups of requests (rounds) that will share one computation which has not begun yet. New requests can
-   * still join them.
-   */
+  /** By key, the rounds whose computation has not begun yet. New requests can still join them. */
   readonly #gathering = new Map<string, Round>()
 
   constructor(slice: TimeSliceScheduler) {

@@ -51,10 +51,7 @@ export interface Proof {
   readonly signature: Uint8Array
 }
 
-/**
- * Parses a proof: a signature by a node's key, presented in place of a token. Undefined if the text does not have that
- * form. The signature is not verified here.
- */
+/** Undefined if the text does not have the form of a proof. The signature is not verified here. */
 export function parseProof(text: string): Proof | undefined {
   const [, id = '', time, signature = ''] = PROOF.exec(text) ?? []
   if (!isPeerId(id)) return undefined

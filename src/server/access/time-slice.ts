@@ -13,15 +13,11 @@ const SLICE_MS = { min: 0.25, max: 10 }
  * its partitions.
  */
 export const PASS_MS = 20
-/**
- * The time slice is the time that client requests may use in one event loop iteration. These are the smallest and
- * largest factor by which it is resized from one iteration to the next.
- */
+/** The smallest and largest factor by which the time slice is resized from one iteration to the next. */
 const CHANGE = { min: 0.5, max: 1.25 }
 /**
- * A time slice is the time that client requests may use before the event loop does other work. Once this fraction of it
- * is spent, the next event loop iteration starts a fresh slice. So light work that is spread over many iterations never
- * exhausts a slice.
+ * Once this fraction of the time slice is spent, the next event loop iteration starts a fresh one. So light work that is
+ * spread over many iterations never exhausts a slice.
  */
 const RENEW_SHARE = 1 / 5
 /** Once a connection has waited this many ms for a time slice, its requests may be rejected (load shedding). */
@@ -49,10 +45,7 @@ interface Waiter {
 export class TimeSliceScheduler {
   #sliceMs = SLICE_MS.max
   #spentMs = 0
-  /**
-   * The start time of the work that `run` is executing and has not yet charged to the time slice. Undefined outside of
-   * `run`.
-   */
+  /** The start of the work in `run` that is not charged yet. Undefined outside of `run`. */
   #runningSinceMs: number | undefined
   #isRenewing = false
   #isShedding = false
@@ -85,19 +78,13 @@ export class TimeSliceScheduler {
     return nowMs
   }
 
-  /**
-   * Counts `ms` against the time that client requests may use in this pass of the event loop. For work that is not
-   * measured by `run`.
-   */
+  /** Counts `ms` against the time slice, for work that `run` does not measure. */
   charge(ms: number): void {
     this.#spentMs += ms
     if (this.#spentMs >= RENEW_SHARE * this.#sliceMs) this.#renewSoon()
   }
 
-  /**
-   * Runs `step` now, and counts its duration against the limited time for which client work may occupy the event loop.
-   * Calls may be nested.
-   */
+  /** Runs `step` now, and charges its duration to the time slice. Calls may be nested. */
   run(step: () => void): void {
     const isNested = this.#runningSinceMs !== undefined
     this.#runningSinceMs ??= performance.now()

@@ -42,7 +42,6 @@ const LEFT_AGE_MS_MAX = 1000
  */
 export const HALF_CLOSED_MS_MAX = 1000
 
-/** An HTTP response, ready to be written to a connection. */
 export interface HttpResponse {
   readonly status: number
   readonly common: CommonHeaders
@@ -88,10 +87,7 @@ export abstract class BaseExchange implements OrderedRequest, ArrivingRequest, C
   responseBytes = 0
   bodyBytes = 0
   durationMs = 0
-  /**
-   * The callback to pass in `StoreOptions`, which receives the request's timings. Undefined unless the client has
-   * requested `Server-Timing`.
-   */
+  /** For `StoreOptions.onTrace`. Undefined unless the client has requested `Server-Timing`. */
   onTrace: ((trace: RequestTrace) => void) | undefined
   readonly connection: Connection
   /** Whether the connection must not be kept alive. If so, it is closed after the response. */
@@ -126,25 +122,18 @@ export abstract class BaseExchange implements OrderedRequest, ArrivingRequest, C
   /** Whether the request has this header more than once. `header` then joins the values with commas. */
   abstract isRepeated(name: HeaderName): boolean
 
-  /**
-   * Whether the request has a conditional, `Idempotency-Key` or `X-Timing` header, which rules out a plain get or set.
-   */
+  /** Whether the request has one of the `TERM_HEADERS`. */
   abstract readonly hasTerms: boolean
 
   abstract readonly isForwarded: boolean
 
-  /**
-   * Calls `use` with the complete body, unless the request fails first, for example because the body exceeds
-   * `sizeBytesMax`.
-   */
+  /** Calls `use` with the complete body, unless the request fails first, as it does beyond `sizeBytesMax`. */
   abstract withBody(sizeBytesMax: number, use: (body: Buffer) => void): void
 
   /** The request's target, for the log. */
   protected abstract get url(): string
 
-  /**
-   * Sends the response after the responses to earlier requests. If `response` is undefined, there is nothing to send.
-   */
+  /** Sends the response, if there is one, after those to earlier requests. */
   protected abstract send(response: HttpResponse | undefined): void
 
   protected abstract openStream(common: CommonHeaders, headers: readonly Header[]): BodyWriter
@@ -231,10 +220,7 @@ export abstract class BaseExchange implements OrderedRequest, ArrivingRequest, C
     return true
   }
 
-  /**
-   * Stops charging the request body to the server's memory limit for bodies. A long-lived request calls this once it no
-   * longer needs its body.
-   */
+  /** Undoes `reserveBodyBytes`. A long-lived request calls this once it no longer needs its body. */
   releaseBody(): void {
     this.shared.bodies.release(this.client, this.bodyBytes - this.#releasedBodyBytes)
     this.#releasedBodyBytes = this.bodyBytes
@@ -286,10 +272,7 @@ export abstract class BaseExchange implements OrderedRequest, ArrivingRequest, C
     })
   }
 
-  /**
-   * Returns a callback for a call to the node, which passes the node's result to `give`. If `give` throws, the
-   * exception is logged and the client gets a 500 response.
-   */
+  /** Returns a callback for a call to the node, which passes the result to `give` as a step of `run`. */
   awaitResponse<Given>(give: (given: Given) => void): (given: Given) => void {
     return (given) => {
       this.run(() => {
@@ -332,10 +315,7 @@ export abstract class BaseExchange implements OrderedRequest, ArrivingRequest, C
     })
   }
 
-  /**
-   * Calls `write`, which sends the node's result (`given`) as the HTTP response in the format `form`. An exception in
-   * `write` is a bug, and is logged and reported as an internal error.
-   */
+  /** Calls `write`, and handles its exceptions as `run` does. */
   writeResponse<Form, Given>(
     write: (exchange: BaseExchange, form: Form, given: Given) => void,
     form: Form,

@@ -39,10 +39,7 @@ export class Exchange extends BaseExchange {
   /** The part of the request's path that matches `{key}` or `{db}` in the route, still percent-encoded. */
   readonly pathParameter: string
   readonly #number: number
-  /**
-   * Whether `#continueBody` was called. Until then, a client that sent `Expect: 100-continue` has no permission to send
-   * its body.
-   */
+  /** Until this is set, a client that sent `Expect: 100-continue` has no permission to send its body. */
   #isContinued = false
   #isBodyRejected = false
   #isShed = false

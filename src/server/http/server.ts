@@ -55,10 +55,7 @@ const socketOf = (stream: Duplex): Socket => (stream as ThrottledSocketStream).s
 
 /** The HTTP front end of a node (`docs/reference/http.md`). Listens once, stops once. */
 export class HttpServer {
-  /**
-   * The TCP server that accepts connections. It does not set `noDelay`: `keepOpen` does that later, only for
-   * connections that need it.
-   */
+  /** It does not set `noDelay`: `keepOpen` does that later, only for connections that need it. */
   readonly #listener = createListener({ allowHalfOpen: true })
   /**
    * The node:http server. It never listens: the fast path (a custom parser for common requests) gets each connection

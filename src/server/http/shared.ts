@@ -34,9 +34,6 @@ export interface HttpShared {
   readonly overviews: OverviewFeed
   readonly middleware: MiddlewareChain
   readonly counts: RequestCounter
-  /**
-   * Set when the server prepares to stop. While it is true, each connection is closed after the response to its last
-   * pending request.
-   */
+  /** While this is true, each connection is closed after the response to its last pending request. */
   stopping: boolean
 }

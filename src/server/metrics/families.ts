@@ -21,10 +21,7 @@ export type Family = { readonly name: string; readonly help: string } & (
 
 export const PREFIX = 'gokeydb_'
 
-/**
- * The values of a metric: a single value without labels, undefined if the value is unknown, or one sample for each set
- * of labels.
- */
+/** One value without labels, undefined if it is unknown, or a sample for each set of labels. */
 type Values = number | boolean | undefined | readonly Sample[]
 
 const samplesOf = (values: Values): readonly Sample[] =>

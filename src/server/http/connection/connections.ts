@@ -4,10 +4,7 @@ import { callerOf, ClientLimiter, ConnectionPermit } from '../../access/index.ts
 import type { Caller } from '../../access/index.ts'
 import { PipelineSequencer } from './pipeline-sequencer.ts'
 
-/**
- * Maximum number of pending requests of one connection. At this limit, reading from the connection pauses until one
- * completes.
- */
+/** At this many pending requests, reading from a connection pauses until one completes. */
 export const PIPELINED_REQUESTS_MAX = 128
 
 /** The last request that node:http has read on a connection. Its body may still be arriving. */
@@ -20,10 +17,7 @@ interface NewestRequest {
 
 export class Connection {
   readonly socket: Socket
-  /**
-   * The throttling stream between the socket and node:http (`throttled-socket-stream.ts`). Undefined until node:http
-   * takes over.
-   */
+  /** The `ThrottledSocketStream` that node:http reads. Undefined until node:http takes over. */
   stream: (Duplex & { onResponseSent(): void; destroySoon(): void }) | undefined
   readonly caller: Caller
   readonly permit: ConnectionPermit
@@ -125,15 +119,9 @@ export class ConnectionRegistry {
   readonly #bySocket = new Map<Socket, Connection>()
   /** Whether new requests are ignored, because the server stops. */
   hasAborted = false
-  /**
-   * Idle connections that `endIdle` will close later in this turn of the event loop, unless a request has arrived by
-   * then.
-   */
+  /** Idle connections that `endIdle` is about to close. */
   readonly #ending = new Set<Connection>()
-  /**
-   * The idle connections that `#findCandidates` found, each with its `activeAtMs` at that time. The one that has been
-   * idle longest is at the end.
-   */
+  /** Idle connections, each with its `activeAtMs` when it was found. The one that has been idle longest is last. */
   #candidates: Array<readonly [connection: Connection, activeAtMs: number]> = []
 
   constructor(limits = new ClientLimiter()) {
@@ -261,7 +249,6 @@ export class ConnectionRegistry {
     }
   }
 
-  /** Finds the connection that has been idle longest, or undefined if none is idle. */
   #longestIdle(): Connection | undefined {
     for (const isFresh of [false, true]) {
       if (isFresh) this.#findCandidates()

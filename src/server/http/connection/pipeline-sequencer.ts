@@ -9,10 +9,7 @@ export interface OrderedRequest {
   readonly isSafe: boolean
   /** Whether the request works on keys, and not on the cluster. */
   readonly isOnKeys: boolean
-  /**
-   * The function that starts the request's processing. Set only while the request waits for earlier requests on its
-   * connection.
-   */
+  /** Starts the request's work. Set only while the request waits for earlier ones. */
   waiting: (() => void) | undefined
   /** Whether the node may have begun to work on the request. */
   isBegun: boolean

@@ -174,20 +174,14 @@ export const jsonResponse = (description: string, schema: Schema): ResponseShape
 
 export const errorResponse = (description: string): ResponseShape => jsonResponse(description, errorSchema)
 
-/**
- * The OpenAPI responses of a route that sends the coordinator a cluster change, such as a member's leave. `done` has
- * the fields of the 200 response.
- */
+/** The responses of a change that the coordinator decides. `done` has the fields of the 200 response. */
 export const changeResponses = (done: Fields): Route['responses'] => ({
   200: jsonResponse('The change is decided.', object(done)),
   404: errorResponse('There is no such member.'),
   409: errorResponse('The change is rejected.')
 })
 
-/**
- * Returns the callback that responds to a request to change the cluster. It sends `done` as JSON if the change is in
- * effect, and otherwise the error.
- */
+/** The callback for a change of the cluster. It sends `done` as JSON, or else the error. */
 export function respondToChange(exchange: Exchange, done: object): (failure: KvErrorDetail | undefined) => void {
   return exchange.awaitResponse((failure: KvErrorDetail | undefined) => {
     if (failure !== undefined) exchange.fail(failure)

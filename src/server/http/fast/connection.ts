@@ -65,10 +65,7 @@ export class FastPathConnection {
   #wasUnfinished = false
   /** Whether more input follows the request that is being handled. */
   #isFollowed = false
-  /**
-   * The start, by `performance.now()`, of the processing time not yet charged to the time slice, which limits how long
-   * client requests may run in one event loop turn.
-   */
+  /** The start, by `performance.now()`, of the processing time not yet charged to the time slice. */
   #sinceMs = 0
   #corked = false
   /**
@@ -78,10 +75,7 @@ export class FastPathConnection {
   #isCloseRequested = false
   /** The client has closed its sending side, and may still read. */
   #isHalfClosed = false
-  /**
-   * The handler of the other protocol (Redis) that shares this port. It is cleared once the connection is known to
-   * speak HTTP.
-   */
+  /** The protocol that shares this port, until the connection is known to speak HTTP. */
   #other: OtherProtocol | undefined
   /** When the connection's first bytes arrived, if they do not identify the protocol yet. */
   #undecidedSinceMs = Infinity
@@ -101,7 +95,6 @@ export class FastPathConnection {
     return this.#socket.writable
   }
 
-  /** Whether no request or response is in progress. */
   get #isIdle(): boolean {
     return this.#exchanges.length === 0 && this.#unread === undefined && this.#socket.writableLength === 0
   }

@@ -42,10 +42,7 @@ export class FastPathExchange extends BaseExchange {
     return this.#head.header(name)
   }
 
-  /**
-   * Whether the request's headers say that it came through a proxy. Valid only until the next request is parsed,
-   * because the parser is reused.
-   */
+  /** Valid only until the next request is parsed, like `header`. */
   override get isForwarded(): boolean {
     return this.#head.isForwarded
   }

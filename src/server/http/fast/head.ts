@@ -103,7 +103,6 @@ const meanings = {
   upgrade: 'upgrade'
 } as const
 
-/** Whether the client wants the connection to stay open. */
 type ConnectionOption = 'keep' | 'close' | 'nothing'
 
 /** The `Connection` header options that this parser ignores, because they only name other headers. */
@@ -124,12 +123,8 @@ function parseConnectionOption(connection: string): ConnectionOption | undefined
 /** The name of a header that handlers can look up, whether the request was parsed here or by node:http. */
 export type HeaderName = keyof typeof meanings
 
-/**
- * The headers that add conditions or options to a request: `If-Match`, `If-None-Match`, `Idempotency-Key` and
- * `X-Timing`. A get or set with one of them cannot take the node's fast path.
- */
+/** A get or set with one of these headers cannot take the node's fast path. */
 export const TERM_HEADERS = (Object.keys(meanings) as HeaderName[]).filter((name) => meanings[name] === 'term')
-/** The headers that indicate a proxied request. */
 export const PROXY_HEADERS = (Object.keys(meanings) as HeaderName[]).filter((name) => meanings[name] === 'proxy')
 
 interface KnownHeader {
@@ -168,7 +163,7 @@ const usualValues = ['application/x-www-form-urlencoded', 'application/json', '*
 export class HeadReader {
   readonly #sizeBytesMax: number
   route = ROUTES[0]!
-  /** Whether the request has a conditional, `Idempotency-Key` or `X-Timing` header (`TERM_HEADERS`). */
+  /** Whether the request has one of the `TERM_HEADERS`. */
   hasTerms = false
   isForwarded = false
   /** The offsets of the still-escaped key in the request's path. The range is empty if there is no key. */

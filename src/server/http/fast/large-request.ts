@@ -40,10 +40,7 @@ export class LargeRequestBuffer {
     return this.#length === this.#bytes.length
   }
 
-  /**
-   * Appends a chunk of input.
-   * @returns all input so far, including any bytes beyond the end of the request
-   */
+  /** @returns all input so far, including any bytes beyond the end of the request */
   add(chunk: Buffer): Buffer {
     const copiedBytes = chunk.copy(this.#bytes, this.#length)
     this.#length += copiedBytes

@@ -9,10 +9,7 @@ export class HeadWriter {
    * When the cached `Date` header expires: the end of the second that it shows, on the clock of `performance.now()`.
    */
   #secondEndsAtMs = -Infinity
-  /**
-   * The cached end of a response head, from the `Date` header on, for a connection that stays open. `#endIfClosed` is
-   * the same for one that closes.
-   */
+  /** The cached ends of a response head, from the `Date` header on. */
   #endIfKeptOpen = ''
   #endIfClosed = ''
 
@@ -20,10 +17,7 @@ export class HeadWriter {
     this.#keepAlive = `Connection: keep-alive\r\nKeep-Alive: timeout=${Math.floor(keepAliveTimeoutMs / 1000)}\r\n\r\n`
   }
 
-  /**
-   * Returns a response's status line and headers as text.
-   * @param nowMs the current time, from `performance.now()`
-   */
+  /** @param nowMs by `performance.now()` */
   write(
     { status, common, headers }: Pick<HttpResponse, 'status' | 'common' | 'headers'>,
     closing: boolean,

@@ -57,10 +57,7 @@ export interface CompletedRequest extends RequestInfo {
   readonly durationMs: number
 }
 
-/**
- * Code that runs for every request, such as authentication, limits, logs and metrics. `../DESIGN.md` describes how to
- * add middleware.
- */
+/** Code that runs for every request (`../DESIGN.md`, "To add middleware"). */
 export interface Middleware {
   /**
    * Called before any work is done for a request. Returns the error if the request is rejected, otherwise undefined.
@@ -82,7 +79,6 @@ export class MiddlewareChain {
     this.#onResponse = middleware.filter((each): each is Required<Middleware> => each.onResponse !== undefined)
   }
 
-  /** Why the request is rejected, or undefined if it is accepted. */
   checkRequest(request: ArrivingRequest): KvErrorDetail | undefined {
     for (const each of this.#onRequest) {
       const detail = each.onRequest(request)

@@ -62,10 +62,7 @@ export function checkConsistency(text: Buffer | undefined): Consistency | Reques
   return name === 'local' || name === 'linearizable' ? name : badValue('consistency', '"linearizable" or "local"', text)
 }
 
-/**
- * Converts a field's value to text. The value is bytes if it came from a form or a query, and can be anything if it
- * came from JSON.
- */
+/** @param given bytes from a form or a query, or anything from JSON */
 function textOf(given: unknown): string {
   if (Buffer.isBuffer(given)) return given.toString('utf8', 0, 256)
   if (typeof given === 'string') return given
@@ -79,7 +76,6 @@ export function mustBe(expected: string, given: unknown): string {
   return `must be ${expected}, found ${text.includes('"') ? `'${text}'` : `"${text}"`}`
 }
 
-/** Builds the error for an invalid field. The message says what was expected, and quotes the given value. */
 export const badValue = (field: string, expected: string, given: unknown): RequestError =>
   badRequest(field, mustBe(expected, given))
 

@@ -65,10 +65,7 @@ export function parseJsonDelete(body: Buffer): Buffer | RequestError {
   return fields instanceof RequestError ? fields : jsonKey(fields)
 }
 
-/**
- * Returns the value of each field in `known`, in the order of `known`, as bytes (like `parseForm`). A value is
- * undefined if the field is absent.
- */
+/** Like `parseForm`, for a JSON body. */
 export function parseJsonFields(body: Buffer, known: FormFields): Array<Buffer | undefined> | RequestError {
   const fields = parseObject(body, known.names)
   if (fields instanceof RequestError) return fields
@@ -83,13 +80,11 @@ export function parseJsonFields(body: Buffer, known: FormFields): Array<Buffer |
   return values
 }
 
-/** Decodes the `key` field of a JSON body according to its `keyEncoding` field, and validates the result. */
 export function jsonKey({ key, keyEncoding }: JsonFields): Buffer | RequestError {
   const bytes = encodedBytes('key', key, 'keyEncoding', keyEncoding)
   return bytes instanceof RequestError ? bytes : checkKey(bytes)
 }
 
-/** Decodes the `value` field of a JSON body according to its `encoding` field, and validates the result. */
 export function jsonValue({ value, encoding }: JsonFields): Buffer | RequestError {
   if (value === undefined) return badRequest('value', 'is absent; "" is an empty one')
   const bytes = encodedBytes('value', value, 'encoding', encoding)

@@ -84,12 +84,10 @@ export class JsonWriter {
     this.#buffer = Buffer.allocUnsafe(sizeBytes)
   }
 
-  /** The bytes written so far. */
   get bytes(): Buffer {
     return this.#buffer.subarray(0, this.#size)
   }
 
-  /** How many bytes were written. */
   get size(): number {
     return this.#size
   }

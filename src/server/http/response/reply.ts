@@ -67,16 +67,12 @@ export function errorHeaders(detail: KvErrorDetail, text: string, more: readonly
   return headers
 }
 
-/** The error of a node that cannot serve requests about its cluster yet. */
 export const withoutCluster: KvErrorDetail = { code: 'not_ready', reason: 'it belongs to no cluster yet' }
 
-/** The error for when too many requests on keys are pending. */
 export const requestsOverloaded = overloaded('too many requests are waiting')
 
 export const reportsOverloaded = overloaded('too many report requests are in flight')
 
-/** The error for when the server already holds too many bytes of request bodies. */
 export const bodiesOverloaded = overloaded('too many bytes of request bodies at once')
 
-/** The error for when the server already holds too many bytes of large responses. */
 export const responsesOverloaded = overloaded('too many response bytes at once')

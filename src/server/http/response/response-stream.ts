@@ -16,10 +16,7 @@ export class SharedChunk {
   /** The chunk's bytes. A small chunk is kept as a Latin-1 string, so that many chunks can be concatenated cheaply. */
   readonly content: string | Buffer
   #holderCount = 0
-  /**
-   * The client whose quota is charged for this chunk while any response stream holds it: the client of the first stream
-   * that called `hold`.
-   */
+  /** The client that is charged for this chunk: that of the first holder. */
   #client: ClientUsage | undefined
 
   constructor(bytes: Buffer) {
@@ -106,10 +103,7 @@ export class ResponseStream {
     return !this.#wasFull
   }
 
-  /**
-   * Writes text to the response body.
-   * @param latin1 the bytes to write, as a string with one character for each byte
-   */
+  /** @param latin1 the bytes to write, as a string with one character for each byte */
   writeText(latin1: string): void {
     flushSoon()
     unflushed.add(this)
@@ -125,7 +119,6 @@ export class ResponseStream {
   }
 
   /**
-   * Writes a chunk to the response body.
    * @param before Latin-1 text that is written before the chunk
    * @returns false, and writes nothing, if the server holds too many bytes of responses
    */

@@ -30,9 +30,6 @@ function traceMetrics({ node, partition, hops, replica }: RequestTrace): string[
   return metrics
 }
 
-/**
- * Builds the value of the `Server-Timing` header: the timings in `trace`, followed by the total time.
- * @param trace undefined unless the request was one transaction
- */
+/** @param trace undefined unless the request was one transaction */
 export const serverTiming = (trace: RequestTrace | undefined, totalMs: number): string =>
   [...(trace === undefined ? [] : traceMetrics(trace)), metric('total', totalMs)].join(', ')

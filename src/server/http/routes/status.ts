@@ -62,10 +62,7 @@ export const statusRoutes = [
   })
 ]
 
-/**
- * Handles `GET /status`. In a large cluster, the node may first have to query the coordinator for the failure
- * tolerance, so the response can take a moment.
- */
+/** In a large cluster, the node may first have to query the coordinator for the failure tolerance. */
 function status(exchange: Exchange): void {
   const { options, counts } = exchange.shared
   const compute = (rechecks: number): ReportBody | Promise<ReportBody> => {

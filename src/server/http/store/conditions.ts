@@ -43,10 +43,7 @@ export function parseRevisions(
   return revisions
 }
 
-/**
- * Whether a key's revision matches a conditional header's list of revisions. `*` matches any key that exists.
- * @param revision 0 if the key is absent
- */
+/** @param revision 0 if the key is absent */
 export const matches = (revisions: Revisions, revision: number): boolean =>
   revisions === '*' ? revision > 0 : revisions.includes(revision)
 

@@ -41,10 +41,6 @@ export interface ReadForm {
   readonly local: boolean
 }
 
-/**
- * The response headers for a value that is valid UTF-8; the next constant has those for other values. Both have
- * `no-store`, because a cached response would make a linearizable read stale.
- */
 const asText = uncachedHeaders('text/plain; charset=utf-8', { 'X-Content-Type-Options': 'nosniff' })
 const asBytes = uncachedHeaders('application/octet-stream', { 'X-Content-Type-Options': 'nosniff' })
 

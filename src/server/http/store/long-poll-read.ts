@@ -44,10 +44,7 @@ export class LongPollRead {
   readonly #exchange: BaseExchange
   readonly #wait: Wait
   readonly #callback: ResponseCallback
-  /**
-   * The result of the latest read, kept because the client already knows its revision. It becomes the response if the
-   * wait times out.
-   */
+  /** The result of the latest read, which the client already knows. It becomes the response at the timeout. */
   #found: KvResponse | undefined
   #isReading = false
   /** Whether the key may have changed since the read in progress began. */

@@ -47,10 +47,7 @@ export function execute(
   )
 }
 
-/**
- * The JSON field that is sent instead of the results if a transaction was committed, but the cluster no longer has its
- * results.
- */
+/** The JSON field that replaces the results of a committed transaction if the cluster no longer has them. */
 export const RESPONSE_LOST = '"resultLost":true'
 
 export const invalidOperation = (operation: number, reason: InvalidReason): KvErrorDetail => ({
@@ -60,7 +57,6 @@ export const invalidOperation = (operation: number, reason: InvalidReason): KvEr
 })
 
 /**
- * Builds the error for a transaction's failed check.
  * @param check the index of the check
  * @param revision the key's current revision, or 0 if it is absent
  */

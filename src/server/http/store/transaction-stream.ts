@@ -46,15 +46,10 @@ export class TransactionStream implements StreamOwner {
   readonly #options: QueryOptions
   readonly #deadlineMs: number
   #nextIndex = 0
-  /**
-   * Transactions that return values, and wait to begin because the concurrency limit for those (`#window`) is reached.
-   */
+  /** Transactions that return values, and wait for room in `#window`. */
   readonly #waiting: Array<{ readonly index: number; readonly transaction: TransactionRequest }> = []
   #runningCount = 0
-  /**
-   * How many of the running transactions return values, which can make their results large. `#window` limits this
-   * number.
-   */
+  /** How many of the running transactions return values. `#window` limits this number. */
   #readingCount = 0
   #window: number
   /** For each transaction's index, whether its result line was written. */

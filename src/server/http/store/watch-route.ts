@@ -150,7 +150,6 @@ export function parseWatchQuery(query: string): WatchRequest | RequestError {
 }
 
 /**
- * Parses the fields of a watch request.
  * @param lastEventId the `Last-Event-ID` header. It overrides `since`, because an `EventSource` reconnects with its
  * original URL
  */
@@ -199,10 +198,7 @@ class WatchEventStream implements WatchReader, StreamOwner {
   #watch: WatchHandle | undefined
   /** The watch position from which the client can resume if this stream ends. */
   #position: string | undefined
-  /**
-   * The timer that sends keep-alive comments while the initial state is being sent (between the `reset` and `current`
-   * events). It does not run otherwise, so that an idle watch has no timer.
-   */
+  /** Sends `RESET_KEEP_ALIVE`. It runs only during a reset, so that an idle watch has no timer. */
   #keepAliveTimer: NodeJS.Timeout | undefined
 
   constructor(exchange: Exchange) {
