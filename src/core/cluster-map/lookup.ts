@@ -49,6 +49,10 @@ export const memberByName = (map: ClusterMap, name: NodeName): MapMember | undef
 export const memberByPeer = (map: ClusterMap, peer: PeerId): MapMember | undefined =>
   membersOf(map.members).byPeer.get(peer)
 
+/** The peers of the members whose nodes have joined. Empty without a map. */
+export const memberPeers = (map: ClusterMap | undefined): PeerId[] =>
+  map?.members.flatMap(({ peer }) => peer ?? []) ?? []
+
 /** The partition with this id, or undefined if it was merged into another, or does not exist yet. */
 export const partitionById = (map: ClusterMap, id: PartitionId): PlacedPartition | undefined =>
   partitionsOf(map.partitions).get(id)

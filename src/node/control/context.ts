@@ -1,4 +1,4 @@
-import type { ClusterParts, PeerHealth } from '../cluster/index.ts'
+import type { ClusterParts } from '../cluster/index.ts'
 import type { Environment } from '../environment.ts'
 import type { PartitionParts, RecordRepairs } from '../partitions/index.ts'
 
@@ -7,7 +7,6 @@ export interface ControlContext
   extends
     Environment,
     Pick<PartitionParts, 'boot' | 'commit' | 'replicas' | 'programHost'>,
-    Pick<ClusterParts, 'time' | 'outbox' | 'cluster' | 'health' | 'relayManager'> {
-  readonly peerManager: PeerHealth
+    Pick<ClusterParts, 'time' | 'outbox' | 'cluster' | 'peerManager' | 'health' | 'relayManager'> {
   readonly repairs: RecordRepairs
 }

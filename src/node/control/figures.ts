@@ -1,5 +1,4 @@
 import type { PartitioningReport, StatusReport } from '../../ports/index.ts'
-import type { ClusterParts } from '../cluster/index.ts'
 import type { IntegrityParts } from '../integrity/index.ts'
 import type { ControlContext } from './context.ts'
 import { domainTolerance, failureTolerance, masterlessCount } from './coordinator/tolerance.ts'
@@ -23,7 +22,7 @@ export interface ControlFigures {
   tolerance(): Pick<StatusReport, 'failureTolerance' | 'zones' | 'machines'>
 }
 
-export type Sources = ControlContext & Pick<ClusterParts, 'peerManager'> & Pick<IntegrityParts, 'integrityFigures'>
+export type Sources = ControlContext & Pick<IntegrityParts, 'integrityFigures'>
 
 export function controlFigures(node: Sources, rebalancer: Rebalancer): ControlFigures {
   const { cluster, peerManager, health } = node

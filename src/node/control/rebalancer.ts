@@ -13,15 +13,15 @@ import { LivenessChecker } from './member/liveness-checker.ts'
 import type { PollMembers } from './member/liveness-checker.ts'
 import { CoordinatorService } from './coordinator/coordinator-service.ts'
 import { Coordinator } from './coordinator/coordinator.ts'
-import { LeaveCanceller } from './member/leave-canceller.ts'
-import { ClusterVersionRaiser } from './coordinator/cluster-version-raiser.ts'
+import { cancelLeaves } from './member/leave-canceller.ts'
+import { raiseClusterVersion } from './coordinator/cluster-version-raiser.ts'
 import { updateZones } from './member/zone-updater.ts'
 import { PlacementReporter } from './master/placement-reporter.ts'
 import { PlacementReconciler } from './master/reconciler.ts'
 import { QuorumRecovery } from './coordinator/recovery.ts'
 import { ReplicaRemovalGuard } from './master/replica-removal-guard.ts'
 import { SettingsService } from './coordinator/settings-service.ts'
-import { StartCountProposer } from './member/start-count-proposer.ts'
+import { proposeStartCount } from './member/start-count-proposer.ts'
 import type { RecentWriteCounter } from './member/untagged-writes.ts'
 
 /**
@@ -111,9 +111,9 @@ export class Rebalancer {
     this.file = new ConfigEditProposer(node, this.settings)
     this.poller = new CoordinatorPoller(node, this.#plans, recentWrites)
     this.client = new CoordinatorClient(node, this.#changes, this.#plans)
-    new ClusterVersionRaiser(node, calls).start()
-    new LeaveCanceller(node, coordinator).start(timers)
-    new StartCountProposer(node, this.settings).start()
+    raiseClusterVersion(node, calls)
+    cancelLeaves(node, coordinator.validator)
+    proposeStartCount(node, this.settings)
     updateZones(node, this.#changes)
     timers.poll((nowMs) => {
       const lateMs = Math.max(0, nowMs - commit.flushDueMs)

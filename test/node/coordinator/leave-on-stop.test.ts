@@ -1,7 +1,7 @@
 import { toGeneration, toMemberId } from '../../../src/base/index.ts'
 import type { KvErrorDetail } from '../../../src/base/index.ts'
 import { applyMapCommand } from '../../../src/core/cluster-map/index.ts'
-import { LeaveCanceller } from '../../../src/node/control/member/leave-canceller.ts'
+import { cancelLeaves } from '../../../src/node/control/member/leave-canceller.ts'
 import { calmLink } from '../../../sim/network/link-options.ts'
 import type { World } from '../../../sim/world/world.ts'
 import { createTestMap } from '../../core/cluster-map/harness.ts'
@@ -104,7 +104,7 @@ suite('a process that leaves the cluster when it is stopped', ({ test }) => {
       proposeMap: ({ kind }: { kind: string }) => kind !== 'stay' || cancelledMs.push(nowMs) > 0
     }
     const node = fakeContext({ replicas: { system }, health: { hasEnded: () => false, isPresent: () => false } })
-    new LeaveCanceller(node, fake({ validator: { isNeeded: () => false } })).start(node.timers)
+    cancelLeaves(node, fake({ isNeeded: () => false }))
     for (; nowMs <= 12_000; nowMs += 500) {
       isCoordinating = nowMs >= 10_000
       node.timers.run(nowMs)

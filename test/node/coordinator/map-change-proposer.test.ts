@@ -81,7 +81,7 @@ class MapChangeCluster {
       calls,
       fake({
         isUndecided: () => this.isOpen,
-        recoverMap: () => undefined,
+        recovery: { recoverMap: () => undefined },
         validate: () => this.objection,
         complete: (_map, command) => command
       }),

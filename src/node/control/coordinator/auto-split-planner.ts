@@ -34,10 +34,8 @@ export class AutoSplitPlanner {
       if (!this.#health.isPresent(id)) continue
       const generation = this.#health.generationOf(id)
       const known = before.get(id)
-      this.#present.set(
-        id,
-        known !== undefined && known.generation === generation ? known : { generation, sinceMs: nowMs }
-      )
+      const isSame = known !== undefined && known.generation === generation
+      this.#present.set(id, isSame ? known : { generation, sinceMs: nowMs })
     }
   }
 

@@ -13,6 +13,8 @@ import type { ToleranceView } from './tolerance.ts'
 type Rejected = Extract<ChangeOutcome, { readonly kind: 'rejected' }>
 type PlanResponse = RpcReply<'plan'> | undefined
 
+export const rejected = (code: Rejected['code'], reason: string): Rejected => ({ kind: 'rejected', code, reason })
+
 /**
  * Handles the requests of clients and other nodes to the coordinator: whether a change to the cluster map is allowed,
  * which nodes are admitted, and what a plan would do.
@@ -20,14 +22,14 @@ type PlanResponse = RpcReply<'plan'> | undefined
 export class CoordinatorService {
   readonly #node: ControlContext
   readonly #coordinator: Coordinator
-  readonly #recovery: QuorumRecovery
+  readonly recovery: QuorumRecovery
   readonly #reports: PlacementReporter
   #cached: { atMs: number; map: ClusterMap | undefined; byCount: Map<number | undefined, PlanResponse> } | undefined
 
   constructor(node: ControlContext, coordinator: Coordinator, recovery: QuorumRecovery, reports: PlacementReporter) {
     this.#node = node
     this.#coordinator = coordinator
-    this.#recovery = recovery
+    this.recovery = recovery
     this.#reports = reports
   }
 
@@ -37,7 +39,7 @@ export class CoordinatorService {
    */
   isUndecided(map: ClusterMap, command: MapCommand, nowMs: number): boolean {
     const { health } = this.#node
-    if (command.kind === 'recover') return this.#recovery.isUndecided(map, command, nowMs)
+    if (command.kind === 'recover') return this.recovery.isUndecided(map, command, nowMs)
     // Whether a revocation would break a quorum depends on the current voters, so wait until the masters report them. A
     // Raft group that is replacing a voter may have fewer than the map lists. An uncommitted change of the map may
     // assign other voters, or revoke one.
@@ -66,19 +68,10 @@ export class CoordinatorService {
     return hasReturned || this.#coordinator.validator.hasDoubtfulQuorum(map, member, (voter) => health.isRunning(voter))
   }
 
-  /**
-   * Called if a recovery is requested on a node that is not the coordinator. This node may have to begin the recovery
-   * itself, because there may be no coordinator.
-   * @returns why the recovery is impossible, or undefined if this node knows of no reason
-   */
-  recoverMap(command: MapCommand & { readonly kind: 'recover' }, nowMs: number): string | undefined {
-    return this.#recovery.recoverMap(command, nowMs)
-  }
-
   /** Why the coordinator rejects a change that the map would allow, or undefined if there is no objection. */
   validate(map: ClusterMap, command: MapCommand): string | undefined {
     if (command.kind === 'scale') return this.#coordinator.validator.validateScale(map)
-    if (command.kind === 'recover') return this.#recovery.validate(map, command)
+    if (command.kind === 'recover') return this.recovery.validate(map, command)
     return command.kind === 'leave' || command.kind === 'lose'
       ? this.#coordinator.validator.validateLeave(map, command.member)
       : undefined
@@ -90,25 +83,17 @@ export class CoordinatorService {
     switch (command.kind) {
       case 'admit': {
         const admission = this.decideAdmission(map, command, nowMs)
-        return admission.kind === 'reject'
-          ? { ...admission, kind: 'rejected' }
-          : admission.kind === 'propose'
-            ? admission.command
-            : command
+        if (admission.kind === 'reject') return rejected(admission.code, admission.reason)
+        return admission.kind === 'propose' ? admission.command : command
       }
       case 'scale':
-        return { ...command, ...this.#coordinator.estimate(map, command.partitionCount, nowMs) }
+        return { ...command, ...this.#coordinator.scaling.estimate(map, command.partitionCount, nowMs) }
       case 'recover':
-        return this.#recovery.complete(map, command)
+        return this.recovery.complete(map, command)
       case 'revoke-token': {
         const isOther = map.tokens?.some(({ name, hash }) => name === command.name && hash !== command.hash) === true
-        return isOther
-          ? {
-              kind: 'rejected',
-              code: 'outdated',
-              reason: `the token ${command.name} is newer than the map of the node that received the request; try again`
-            }
-          : command
+        const reason = `the token ${command.name} is newer than the map of the node that received the request; try again`
+        return isOther ? rejected('outdated', reason) : command
       }
       case 'revoke-node': {
         const error = isRevoked(map, command.peer)
@@ -121,7 +106,7 @@ export class CoordinatorService {
             )
         return error === undefined || command.force
           ? { ...command, force: error !== undefined }
-          : { kind: 'rejected', code: 'placement_impossible', reason: error }
+          : rejected('placement_impossible', error)
       }
       case 'leave':
         if (health.isPresent(command.member)) return command
@@ -129,27 +114,21 @@ export class CoordinatorService {
         // itself has requested to leave because its process is being stopped (`generation` is set). It may have the
         // newest replicas, and a disk that hangs may work again later.
         if (command.generation !== undefined)
-          return {
-            kind: 'rejected',
-            code: 'placement_impossible',
-            reason: 'its disk hangs, or it cannot be reached, so its replicas cannot be moved'
-          }
+          return rejected(
+            'placement_impossible',
+            'its disk hangs, or it cannot be reached, so its replicas cannot be moved'
+          )
         return { kind: 'lose', member: command.member }
       default:
         return command
     }
   }
 
-  /** Decides on a peer's request for admission. */
   decideAdmission(map: ClusterMap, joining: JoinRequest, nowMs: number): Admission {
     const { replaceAfterMs } = this.#node.options.tuning
     return decideAdmission(map, joining, (member) => this.#presenceOf(map, member, nowMs), replaceAfterMs)
   }
 
-  /**
-   * Whether a member is running, is expected back, or is gone. For a member that is gone, the result includes any
-   * reason why it cannot be declared lost.
-   */
   #presenceOf(map: ClusterMap, member: MemberId, nowMs: number): Presence {
     const { health } = this.#node
     if (health.isRunning(member)) return { kind: 'running' }
@@ -168,25 +147,27 @@ export class CoordinatorService {
     const map = this.#node.replicas.system.coordinatorMap
     if (nowMs !== this.#cached?.atMs || map !== this.#cached.map)
       this.#cached = { atMs: nowMs, map, byCount: new Map() }
-    return this.#cached.byCount.getOrInsertComputed(partitionCount, () =>
-      this.#buildPlanResponse(partitionCount, nowMs)
+    return this.#cached.byCount.getOrInsertComputed(
+      partitionCount,
+      () => map && this.#buildPlanResponse(map, partitionCount, nowMs)
     )
   }
 
-  #buildPlanResponse(partitionCount: number | undefined, nowMs: number): PlanResponse {
-    const { replicas } = this.#node
-    const map = replicas.system.coordinatorMap
-    const plan = this.#coordinator.plan(partitionCount, nowMs)
-    if (map === undefined || plan === undefined) return undefined
+  #buildPlanResponse(map: ClusterMap, partitionCount: number | undefined, nowMs: number): PlanResponse {
+    const { scaling, autoSplits } = this.#coordinator
+    const plan = partitionCount === undefined ? scaling.view(map, nowMs) : scaling.preview(map, partitionCount, nowMs)
     const view = this.#toleranceView(map, nowMs)
     const { zones, machines } = domainTolerance(view, () => 'all')
     const [neededZones = [], neededMachines = []] = [zones, machines].map((reports) =>
       reports.flatMap(({ name, mayFail }) => (mayFail === true ? [] : name))
     )
-    const { autoSplits } = this.#coordinator
     const slowsWrites = (partitionCount ?? 1) > 1 && autoSplits.untagged.isHigh(map, nowMs)
     return {
-      plan: slowsWrites ? { ...plan, needsConfirmation: true } : plan,
+      plan: {
+        ...plan,
+        ...(map.hasAutoPartitions === true && { hasAutoPartitions: true }),
+        ...(slowsWrites && { needsConfirmation: true })
+      },
       tolerance: failureTolerance(view) ?? 0,
       ...(neededZones.length === 0 ? {} : { neededZones }),
       ...(neededMachines.length === 0 ? {} : { neededMachines }),

@@ -1,5 +1,5 @@
 import { SYSTEM_PARTITION } from '../../../base/index.ts'
-import type { Epoch, MemberId, PartitionId, PartitionSetting } from '../../../base/index.ts'
+import type { Epoch, MemberId, PartitionId } from '../../../base/index.ts'
 import {
   groupsOf,
   hasSameReplicas,
@@ -7,7 +7,6 @@ import {
   isInConfiguredGroup,
   isRecorded,
   memberById,
-  partitionCountFor,
   preferredZoneOf,
   rolesOf,
   runningPlan,
@@ -18,8 +17,9 @@ import {
 import type { Group } from '../../../core/cluster-map/index.ts'
 import { chooseVoters } from '../../../core/placement/index.ts'
 import { MAP_MEMBER_COUNT_MAX, PLACED_BY_FILE, SYSTEM_VOTER_COUNT_MAX } from '../../../../protocols/cluster/index.ts'
-import type { ClusterMap, GroupPlacement, MapCommand, PlanView } from '../../../../protocols/cluster/index.ts'
+import type { ClusterMap, GroupPlacement, MapCommand } from '../../../../protocols/cluster/index.ts'
 import { AvailabilityTracker } from '../../cluster/index.ts'
+import type { MemberHealth } from '../../cluster/index.ts'
 import type { ControlContext } from '../context.ts'
 import type { Timer } from '../../timers.ts'
 import { AutoSplitPlanner } from './auto-split-planner.ts'
@@ -29,8 +29,9 @@ import { ReplicaPlacer } from './replica-placer.ts'
 import { HandoverPolicy } from './handover-policy.ts'
 import { countUnderReplicated } from './under-replication.ts'
 import { MasterReportStore } from './master-report-store.ts'
-import { ReplacementPolicy } from './replacements.ts'
-import { ScalePlanExecutor, type PlanSize } from './scaling.ts'
+import { settleReplaced } from './replacements.ts'
+import { ScalePlanExecutor } from './scaling.ts'
+import type { Facts } from './facts.ts'
 
 /** Milliseconds between two checks of the placement. */
 const CHECK_EVERY_MS = 500
@@ -80,10 +81,10 @@ const REPORT_WAIT_MS = 5000
  * - A partition's *weight* is the cost of copying it, or 0 if it is too small for clients to notice a move.
  * - A *plan* is a change of the number of partitions.
  */
-export class Coordinator {
-  /** Checks whether a change of the cluster, such as removing a member, is safe now, and says why not. */
+export class Coordinator implements Facts {
+  readonly health: MemberHealth
   readonly validator: MapChangeValidator
-  readonly replacements: ReplacementPolicy
+  readonly scaling: ScalePlanExecutor
   readonly handovers: HandoverPolicy
   readonly autoSplits: AutoSplitPlanner
   readonly reports: MasterReportStore
@@ -91,7 +92,6 @@ export class Coordinator {
   readonly avoided: AvoidedMembers
   readonly #node: ControlContext
   readonly #placer: ReplicaPlacer
-  readonly #scaling: ScalePlanExecutor
   /**
    * Maps each leaving member to which the cluster map no longer assigns any replica to the map epoch in which this was
    * first seen. Empty while another node is the coordinator, because that node may assign replicas to them again.
@@ -115,19 +115,16 @@ export class Coordinator {
   constructor(node: ControlContext) {
     const { replaceAfterMs, planStallMsMax, smallPartitionBytes, splitAfterMs } = node.options.tuning
     this.#node = node
+    this.health = node.health
     this.reports = new MasterReportStore(smallPartitionBytes)
     this.availability = new AvailabilityTracker(node.health, replaceAfterMs)
     this.avoided = new AvoidedMembers(this.reports, this.availability, replaceAfterMs)
     this.validator = new MapChangeValidator(this.reports, this.availability, this.avoided)
-    const facts = { health: node.health, availability: this.availability, reports: this.reports, avoided: this.avoided }
-    this.replacements = new ReplacementPolicy(facts, replaceAfterMs)
-    this.handovers = new HandoverPolicy(facts)
-    this.autoSplits = new AutoSplitPlanner(facts, splitAfterMs)
-    this.#placer = new ReplicaPlacer({ ...facts, validator: this.validator, handovers: this.handovers })
-    this.#scaling = new ScalePlanExecutor(
-      { ...facts, validator: this.validator, placement: this.#placer },
-      planStallMsMax
-    )
+    this.handovers = new HandoverPolicy(this)
+    this.autoSplits = new AutoSplitPlanner(this, splitAfterMs)
+    this.#placer = new ReplicaPlacer(this)
+    const { reports, availability, validator } = this
+    this.scaling = new ScalePlanExecutor({ reports, availability, validator, placement: this.#placer }, planStallMsMax)
     let seenMap: ClusterMap | undefined
     node.timers.poll((nowMs) => {
       const { map } = node.cluster
@@ -180,7 +177,7 @@ export class Coordinator {
       this.#trackAbsences(nowMs)
       return
     }
-    if (this.#node.health.isOwnDiskHanging) this.availability.pause()
+    if (this.health.isOwnDiskHanging) this.availability.pause()
     else this.availability.watch(this.#members, nowMs)
     if (this.#node.replicas.system.isMapChanging) return this.#timer.start(nowMs + RECHECK_MS)
     const commands = this.#nextCommands(map, nowMs)
@@ -195,12 +192,11 @@ export class Coordinator {
   /**
    * Whether a leaving member may be removed from the map now. A member that requested to leave while shutting down may
    * only be removed while the requesting process is still running. Once that process has exited, the request is void,
-   * and the member stays (`LeaveCanceller`).
+   * and the member stays (`cancelLeaves`).
    */
   #mayRemove(map: ClusterMap, member: MemberId): boolean {
-    const { health } = this.#node
     const generation = memberById(map, member)?.leavingProcess
-    return generation === undefined || (health.isRunning(member) && !health.hasEnded(member, generation))
+    return generation === undefined || (this.health.isRunning(member) && !this.health.hasEnded(member, generation))
   }
 
   /** All members in this node's map, which may be older than the coordinator's map. */
@@ -217,12 +213,10 @@ export class Coordinator {
     if (nowMs < this.#trackedMs + CHECK_EVERY_MS) return
     this.#trackedMs = nowMs
     this.avoided.update(this.#members, nowMs)
-    if (this.#node.health.reachesMost && !this.#node.health.isOwnDiskHanging)
-      this.availability.watch(this.#members, nowMs)
+    if (this.health.reachesMost && !this.health.isOwnDiskHanging) this.availability.watch(this.#members, nowMs)
     else this.availability.pause()
   }
 
-  /** The commands that the coordinator should propose now to change the cluster map. */
   #nextCommands(map: ClusterMap, nowMs: number): MapCommand[] {
     this.avoided.update(this.#members, nowMs)
     this.avoided.updateQuotas(map)
@@ -235,18 +229,17 @@ export class Coordinator {
     if (plan === undefined && nowMs < this.#leaving.sinceMs + LEAVING_PAUSE_MS) return commands
     const isStale = this.#isTopologyStale(map)
     // A member that does not respond may be rebooting, although it does not count as absent yet.
-    const { health } = this.#node
     const mayReboot = map.members.some(
-      ({ id, machine }) => machine !== undefined && health.isPresent(id) && !health.isRunning(id)
+      ({ id, machine }) => machine !== undefined && this.health.isPresent(id) && !this.health.isRunning(id)
     )
     const how = isStale || mayReboot ? 'repair' : 'balance'
-    if (plan !== undefined) commands.push(...this.#scaling.nextCommands(map, plan, nowMs))
+    if (plan !== undefined) commands.push(...this.scaling.nextCommands(map, plan, nowMs))
     else commands.push(...this.#placer.nextCommands(map, how, nowMs))
     const voters = this.#systemVoters(map, nowMs)
     if (voters !== undefined && !(isStale && map.systemVoters.every(this.handovers.keepsRunning)))
       commands.push({ kind: 'place', partition: SYSTEM_PARTITION, from: map.systemVoters, to: voters })
     commands.push(...this.#removeLongGone(map, nowMs))
-    commands.push(...this.replacements.nextCommands(map, nowMs))
+    commands.push(...settleReplaced(this, map, this.#node.options.tuning.replaceAfterMs, nowMs))
     for (const member of this.#undesiredSince.keys())
       if (memberById(map, member) === undefined) this.#undesiredSince.delete(member)
     for (const member of map.members) {
@@ -274,7 +267,7 @@ export class Coordinator {
     const partitionCount = this.autoSplits.dueCount(map, nowMs)
     if (partitionCount === undefined || this.validator.validateScale(map) !== undefined) return []
     this.#node.log.info('the cluster has grown, and splits into more partitions', { partitions: partitionCount })
-    const estimate = this.estimate(map, partitionCount, nowMs)
+    const estimate = this.scaling.estimate(map, partitionCount, nowMs)
     return [{ kind: 'scale', partitionCount, placement: undefined, ...estimate, isAutomatic: true }]
   }
 
@@ -314,7 +307,7 @@ export class Coordinator {
     const isReached = (member: MemberId): boolean =>
       !this.avoided.isUseless(placement, member) &&
       (currentVoters.includes(member) ||
-        (this.#node.health.isConnected(member) ?? !this.avoided.has(member, 'broken-link', placement.master)))
+        (this.health.isConnected(member) ?? !this.avoided.has(member, 'broken-link', placement.master)))
     const { keepsRunning } = this.handovers
     const handsOver = this.handovers.isDue(map, { id: SYSTEM_PARTITION, replicas: desired }, nowMs)
     const isAwaited = (member: MemberId): boolean =>
@@ -357,7 +350,7 @@ export class Coordinator {
     const staying = stayingMembers(map)
     return (
       Math.min(map.replicaCount, staying.length) >= SAFE_VOTER_COUNT &&
-      staying.some(({ id }) => !isPresent(id) || this.#node.health.isSuspect(id)) &&
+      staying.some(({ id }) => !isPresent(id) || this.health.isSuspect(id)) &&
       seated.some((member) => isPresent(member) && memberById(map, member)?.leaving === true)
     )
   }
@@ -381,7 +374,7 @@ export class Coordinator {
     const since = this.#undesiredSince.getOrInsert(member, map.epoch)
     // Whether the member would have sent a report by now if it were the master of a partition. Being present is not
     // enough: the member may have just failed, or may have returned so recently that its reports are still to come.
-    const wouldHaveReported = this.#node.health.isRunning(member) && this.avoided.presentMs(member) >= REPORT_WAIT_MS
+    const wouldHaveReported = this.health.isRunning(member) && this.avoided.presentMs(member) >= REPORT_WAIT_MS
     const isFree = (partition: PartitionId, mustReport: boolean): boolean => {
       const placement = this.reports.of(partition)
       if (placement === undefined) return !mustReport && wouldHaveReported
@@ -391,19 +384,6 @@ export class Coordinator {
       isFree(SYSTEM_PARTITION, true) &&
       map.partitions.every((partition) => isFree(partition.id, !this.validator.isBeyondRepair(map, partition, nowMs)))
     )
-  }
-
-  /**
-   * The progress of the current or last plan to change the number of partitions, or a preview of a new one. Returns
-   * undefined if this node is not the coordinator.
-   * @param partitionCount the number of partitions to preview a plan for, or undefined to get the progress
-   */
-  plan(partitionCount: number | undefined, nowMs: number): PlanView | undefined {
-    const map = this.#node.replicas.system.coordinatorMap
-    if (map === undefined) return undefined
-    const view =
-      partitionCount === undefined ? this.#scaling.view(map, nowMs) : this.#scaling.preview(map, partitionCount, nowMs)
-    return map.hasAutoPartitions === true ? { ...view, hasAutoPartitions: true } : view
   }
 
   /**
@@ -455,7 +435,7 @@ export class Coordinator {
    */
   countMissing(map: ClusterMap, nowMs: number, unconfirmed: ReadonlySet<MemberId>): number {
     const repairs = this.#placer.nextCommands(map, 'repair-all', nowMs)
-    const toRepair = new Set(repairs.flatMap((command) => (command.kind === 'place' ? [command.partition] : [])))
+    const toRepair = new Set(repairs.map(({ partition }) => partition))
     if (this.#systemVoters(map, nowMs) !== undefined || this.#isMapWeakerThanData(map)) toRepair.add(SYSTEM_PARTITION)
     for (const group of map.replicaCount === PLACED_BY_FILE ? [] : groupsOf(map))
       if (this.#movesWithAbsentVoter(group) || this.#membersOf(group).some((member) => unconfirmed.has(member)))
@@ -468,10 +448,5 @@ export class Coordinator {
       reportOf: (partition) => this.reports.of(partition),
       isAwaited: (member) => this.availability.isAwaited(map, member, nowMs)
     })
-  }
-
-  /** Estimates the number of steps, and the bytes to move, for scaling the cluster to `partitionCount` partitions. */
-  estimate(map: ClusterMap, setting: PartitionSetting, nowMs: number): PlanSize {
-    return this.#scaling.estimate(map, partitionCountFor(map, setting), nowMs)
   }
 }

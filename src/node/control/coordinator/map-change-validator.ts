@@ -51,7 +51,6 @@ export class MapChangeValidator {
     })
   }
 
-  /** The names of a partition's voters that cannot be reached. */
   #absentVoters(map: ClusterMap, partition: MapPartition): string {
     return absentNames(map, this.#reports.votersOf(partition), this.#availability.isPresent).join(', ')
   }
@@ -140,17 +139,12 @@ export class MapChangeValidator {
       return `${name} has a replica of partition ${map.partitions.indexOf(immovable)}, which cannot be moved, since it has no quorum while ${this.#absentVoters(map, immovable)} cannot be reached: start enough of them for a quorum first`
     const others = stayingMembers(map).filter(({ id }) => id !== member)
     const gone = others.filter(({ id }) => !isPresent(id))
-    const presentCount = others.length - gone.length
-    const unmovable = this.#withoutSuccessor(
-      map,
-      member,
-      others.filter(({ id }) => isPresent(id)),
-      (other) => this.#avoided.has(other, 'full-disk')
-    )
+    const present = others.filter(({ id }) => isPresent(id))
+    const unmovable = this.#withoutSuccessor(map, member, present, (other) => this.#avoided.has(other, 'full-disk'))
     if (unmovable !== undefined)
       return `${name} has a replica of partition ${map.partitions.indexOf(unmovable)}, which cannot be moved, since too few other members can use one, or have free space for it: the health checks of the others say why`
-    if (presentCount >= Math.min(map.replicaCount, others.length)) return undefined
-    return `without ${name} only ${presentCount} of ${map.replicaCount} replicas of each partition could be placed, since ${gone.map((each) => each.name).join(', ')} cannot be reached`
+    if (present.length >= Math.min(map.replicaCount, others.length)) return undefined
+    return `without ${name} only ${present.length} of ${map.replicaCount} replicas of each partition could be placed, since ${gone.map((each) => each.name).join(', ')} cannot be reached`
   }
 
   /**

@@ -40,16 +40,10 @@ export class MasterReportStore {
     this.smallPartitionBytes = smallPartitionBytes
   }
 
-  /**
-   * Stores a report unless a newer one (by term, then by log index) is known. Returns whether the report was stored.
-   */
+  /** Stores a report unless a newer one (by term, then by log index) is known. @returns whether it was stored */
   take(placement: GroupPlacement, master: MemberId, receivedMs: number): boolean {
     const known = this.#placements.get(placement.partition)
-    if (
-      known !== undefined &&
-      (placement.term < known.term || (placement.term === known.term && placement.index < known.index))
-    )
-      return false
+    if (known !== undefined && (placement.term - known.term || placement.index - known.index) < 0) return false
     this.#placements.set(placement.partition, { ...placement, master, receivedMs })
     return true
   }

@@ -44,14 +44,10 @@ export function planSteps(
   let planned = [...partitions]
   while (planned.some(({ bucketCount }) => bucketCount > sizeGoal)) planned = split(planned, sizeGoal, steps)
   while (planned.some(({ bucketCount }) => bucketCount < sizeGoal)) planned = merge(planned, goal, steps)
+  const { replicaCount } = goal
   const targets =
-    goal.replicaCount !== PLACED_BY_FILE
-      ? placeInGroups({
-          partitions: planned.map(({ replicas }) => replicas),
-          members,
-          replicaCount: goal.replicaCount,
-          ...topology
-        })
+    replicaCount !== PLACED_BY_FILE
+      ? placeInGroups({ partitions: planned.map(({ replicas }) => replicas), members, replicaCount, ...topology })
       : planned.map(({ firstBucket, replicas }) => groupAt(goal, firstBucket) ?? replicas)
   for (const [index, to] of targets.entries()) move(planned, index, to, steps)
   return steps

@@ -1,5 +1,5 @@
 import type { BucketRange, MemberId, PartitionId, Term } from '../../../base/index.ts'
-import { SYSTEM_PARTITION, toTerm } from '../../../base/index.ts'
+import { BUCKET_COUNT, SYSTEM_PARTITION, toBucket, toTerm } from '../../../base/index.ts'
 import { nextPartitionId } from '../../../core/cluster-map/index.ts'
 import { recoveryTerm } from '../../../core/replication/index.ts'
 import type {
@@ -9,7 +9,6 @@ import type {
   MapMember,
   MapPartition
 } from '../../../../protocols/cluster/index.ts'
-import { divideRange } from './divided-range.ts'
 
 type RecoveredGroup = Extract<MapCommand, { readonly kind: 'recover' }>['groups'][number]
 
@@ -27,8 +26,8 @@ export class RecoveryPlanner {
   readonly #newest = new Map<PartitionId, SurvivingReplica>()
 
   /** @param reported the replicas that each remaining member has */
-  constructor(reported: Iterable<readonly [MemberId, readonly GroupReplica[]]>) {
-    for (const [member, replicas] of reported) {
+  constructor(reported: Iterable<readonly [MemberId, { readonly replicas: readonly GroupReplica[] }]>) {
+    for (const [member, { replicas }] of reported) {
       for (const replica of replicas) this.#byPartition.getOrInsert(replica.partition, []).push({ ...replica, member })
     }
     for (const [partition, replicas] of this.#byPartition) {
@@ -114,12 +113,13 @@ export class RecoveryPlanner {
           if (member === undefined) return []
           if (part.first > range.first) idMax = nextPartitionId(idMax)
           const continued = part.first > range.first ? { id: idMax } : partition
-          return [
-            {
-              partition: continued.id,
-              recovery: { member, term: this.nextTerm(continued), isEmpty: source === undefined, lastBucket: part.last }
-            }
-          ]
+          const recovery = {
+            member,
+            term: this.nextTerm(continued),
+            isEmpty: source === undefined,
+            lastBucket: part.last
+          }
+          return [{ partition: continued.id, recovery }]
         }
       )
     })
@@ -205,3 +205,36 @@ const lacksHalf = ({ isBarred, mapEpoch }: GroupReplica, others: readonly GroupR
 
 /** Sorts the replica with the newer log first. */
 const newestFirst = (a: GroupReplica, b: GroupReplica): number => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex
+
+/**
+ * Divides the buckets of a lost partition, so that each subrange can be restored from the replicas on a single member.
+ * Several subranges are needed if the only surviving replicas predate a merge that formed the partition, and no single
+ * member has replicas of both halves. The subranges are halves, quarters and so on.
+ * @param replicas all replicas from which the partition's keys can be restored
+ * @param sourceOf returns the best of these replicas for a given range of buckets, or undefined if none is left
+ */
+function divideRange(
+  range: BucketRange,
+  replicas: readonly SurvivingReplica[],
+  sourceOf: (range: BucketRange) => SurvivingReplica | undefined
+): ReadonlyArray<{ readonly range: BucketRange; readonly source: SurvivingReplica | undefined }> {
+  const { first, last } = range
+  const source = sourceOf(range)
+  const isCovered = source?.range !== undefined && sharedCount(source.range, range) === bucketCount(range)
+  if (source === undefined || isCovered || first === last) return [{ range, source }]
+  const ofSource = replicas.filter(({ member }) => member === source.member)
+  if (coveredCount(range, ofSource) === coveredCount(range, replicas)) return [{ range, source }]
+  const middle = (first + last + 1) / 2
+  return [
+    { first, last: toBucket(middle - 1) },
+    { first: toBucket(middle), last }
+  ].flatMap((half) => divideRange(half, replicas, sourceOf))
+}
+
+/** How many of these buckets are in at least one of the replicas. */
+function coveredCount({ first, last }: BucketRange, replicas: readonly SurvivingReplica[]): number {
+  const covered = new Uint8Array(BUCKET_COUNT)
+  for (const { range } of replicas)
+    if (range !== undefined) covered.fill(1, Math.max(first, range.first), Math.min(last, range.last) + 1)
+  return covered.reduce((sum, each) => sum + each, 0)
+}

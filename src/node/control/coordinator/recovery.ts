@@ -1,6 +1,6 @@
 import { SYSTEM_PARTITION, toEpoch, toTerm } from '../../../base/index.ts'
 import type { Epoch, MemberId, Prng } from '../../../base/index.ts'
-import { memberName, remainingMembers } from '../../../core/cluster-map/index.ts'
+import { groupsOf, memberName, remainingMembers } from '../../../core/cluster-map/index.ts'
 import type { ClusterMap, GroupReplica, MapCommand } from '../../../../protocols/cluster/index.ts'
 import type { GroupView } from '../../../core/replication/index.ts'
 import type { RpcDispatcher } from '../../cluster/index.ts'
@@ -121,9 +121,7 @@ export class QuorumRecovery {
     const areGone = waitedMs >= SUSPECT_MS_MAX
     if (!this.#haveAllResponded(map, areGone ? suspects : [], nowMs) || (suspects.length > 0 && !areGone)) return true
     const replicas = this.#remaining(command.lost)
-    const isElecting = [SYSTEM_PARTITION, ...map.partitions.map(({ id }) => id)].some((partition) =>
-      replicas.mayBeElecting(partition)
-    )
+    const isElecting = groupsOf(map).some(({ id }) => replicas.mayBeElecting(id))
     const outdated = isElecting
       ? [...this.#responses].filter(([, { heardMs }]) => nowMs - heardMs >= ELECTING_RESPONSE_VALID_MS)
       : []
@@ -217,17 +215,14 @@ export class QuorumRecovery {
    * decided yet
    */
   recoverMap(command: Recover, nowMs: number): string | undefined {
-    const {
-      cluster: { map, selfMember },
-      replicas
-    } = this.#node
+    const { cluster, replicas } = this.#node
+    const { map, selfMember } = cluster
     if (map === undefined || selfMember === undefined || this.isUndecided(map, command, nowMs)) return undefined
     const error = this.validate(map, command)
-    if (
-      error !== undefined ||
-      replicas.all.some(({ partition, master }) => partition === SYSTEM_PARTITION && master !== undefined)
+    const hasMaster = replicas.all.some(
+      ({ partition, master }) => partition === SYSTEM_PARTITION && master !== undefined
     )
-      return error
+    if (error !== undefined || hasMaster) return error
     const candidates = this.#remaining(command.lost)
     const found = candidates.newest(SYSTEM_PARTITION)
     const isHere =
@@ -244,11 +239,7 @@ export class QuorumRecovery {
    * was declared lost.
    */
   #remaining(lost: readonly MemberId[]): RecoveryPlanner {
-    return new RecoveryPlanner(
-      [...this.#responses].flatMap(([member, { replicas }]) =>
-        lost.includes(member) ? [] : [[member, replicas] as const]
-      )
-    )
+    return new RecoveryPlanner([...this.#responses].filter(([member]) => !lost.includes(member)))
   }
 }
 

@@ -31,11 +31,14 @@ import { groupAt } from './plan-steps.ts'
  */
 const LARGE_CHANGES_MAX = 8
 
+/** A change of one group's desired placement. */
+export type Place = MapCommand & { readonly kind: 'place' }
+
 const NO_ROLES: GroupRoles = { voters: [], learners: [] }
 
-/** Moves the first replica that is among `leaders` to the front. */
-function withFirstOf(replicas: readonly MemberId[], leaders: readonly MemberId[]): readonly MemberId[] {
-  const first = replicas.find((member) => leaders.includes(member))
+/** Moves the first replica that `qualifies` to the front. */
+function withFirst(replicas: readonly MemberId[], qualifies: (member: MemberId) => boolean): readonly MemberId[] {
+  const first = replicas.find(qualifies)
   return first === undefined ? replicas : [first, ...replicas.filter((member) => member !== first)]
 }
 
@@ -82,13 +85,8 @@ export class ReplicaPlacer {
     // (`MapChangeValidator.isNeeded`).
     const lackingCount =
       Math.min(map.replicaCount, staying.length) - staying.filter(this.#availability.isPresent).length
-    if (lackingCount > 0)
-      candidates.push(
-        ...map.members
-          .filter(({ id, leaving }) => leaving && this.#availability.isPresent(id))
-          .slice(0, lackingCount)
-          .map(({ id }) => id)
-      )
+    const leaving = map.members.filter((member) => member.leaving && this.#availability.isPresent(member.id))
+    if (lackingCount > 0) candidates.push(...leaving.slice(0, lackingCount).map(({ id }) => id))
     // If the candidates are too few and even in number, add an absent member. It makes the number of voters odd, so all
     // candidates vote (`rolesOf`), and its return restores the tolerance. It must already hold replicas, because waiting
     // for it to receive any would stop all balancing.
@@ -105,7 +103,7 @@ export class ReplicaPlacer {
    * @param how `repair` only replaces missing replicas, as far as the limits on concurrent moves allow. `repair-all`
    * does the same, but ignores those limits. `balance` repairs and balances.
    */
-  nextCommands(map: ClusterMap, how: 'repair' | 'repair-all' | 'balance', nowMs: number): readonly MapCommand[] {
+  nextCommands(map: ClusterMap, how: 'repair' | 'repair-all' | 'balance', nowMs: number): readonly Place[] {
     if (map.replicaCount === PLACED_BY_FILE) return this.#completeGroups(map)
     const members = this.candidates(map, nowMs)
     const present = members.filter(this.#parts.handovers.keepsRunning)
@@ -180,12 +178,11 @@ export class ReplicaPlacer {
           (member) =>
             preferredZone !== undefined && zoneOf(member) === preferredZone && !this.#parts.avoided.isUnsteady(member)
         )
-    const commands = partitions.flatMap((partition, index): MapCommand[] => {
+    const commands = partitions.flatMap((partition, index): Place[] => {
       const { id, replicas } = partition
       const chosen = moved.get(index) ?? (awaitsTurn(index) ? replicas : (attainable[index] ?? replicas))
-      const desired = this.#preferConnectedMaster(
-        withFirstOf(this.padWithVoters(map, partition, chosen, nowMs), leaders)
-      )
+      const padded = this.padWithVoters(map, partition, chosen, nowMs)
+      const desired = this.#preferConnectedMaster(withFirst(padded, (member) => leaders.includes(member)))
       const to = rolesOf(desired).learners.length > 0 ? this.#inOrderOfRoles(map, partition, desired, nowMs) : desired
       return to.length === 0 || isSameList(to, replicas) ? [] : [{ kind: 'place', partition: id, from: replicas, to }]
     })
@@ -252,11 +249,10 @@ export class ReplicaPlacer {
    * Filters out replica moves that would bring too many replicas at once to a member whose disk was full earlier. Each
    * move to such a member is a trial of whether its disk has free space again.
    */
-  #limitTrials(commands: readonly MapCommand[]): readonly MapCommand[] {
+  #limitTrials(commands: readonly Place[]): readonly Place[] {
     const counts = new Map<MemberId, number>()
-    return commands.filter((command) => {
-      if (command.kind !== 'place') return true
-      const newMembers = command.to.filter((member) => !command.from.includes(member))
+    return commands.filter(({ from, to }) => {
+      const newMembers = to.filter((member) => !from.includes(member))
       if (newMembers.some((member) => (counts.get(member) ?? 0) >= this.#parts.avoided.newReplicasMax(member)))
         return false
       for (const member of newMembers) counts.set(member, (counts.get(member) ?? 0) + 1)
@@ -273,8 +269,7 @@ export class ReplicaPlacer {
       !replicas.some((other) => this.#parts.avoided.has(member, 'broken-link', other))
     const [first] = replicas
     if (first === undefined || reachesAll(first)) return replicas
-    const connected = replicas.find((member) => this.#availability.isPresent(member) && reachesAll(member))
-    return connected === undefined ? replicas : [connected, ...replicas.filter((member) => member !== connected)]
+    return withFirst(replicas, (member) => this.#availability.isPresent(member) && reachesAll(member))
   }
 
   /**
@@ -339,14 +334,14 @@ export class ReplicaPlacer {
    * last resharding gets its replicas when it returns. If a partition's whole group was down, the replicas stay on
    * other members until enough of the group are back to take them all over.
    */
-  #completeGroups(map: ClusterMap): MapCommand[] {
+  #completeGroups(map: ClusterMap): Place[] {
     const goal = map.plan === undefined ? undefined : goalOf(map.plan)
     if (goal === undefined || goal.replicaCount !== PLACED_BY_FILE) return []
     const arriving = map.partitions.filter(
       (partition) => !this.#reports.isSettled(partition) && partition.replicas.every(this.#availability.isPresent)
     )
     const mayMove = this.throttle(map, arriving)
-    return map.partitions.flatMap((partition): MapCommand[] => {
+    return map.partitions.flatMap((partition): Place[] => {
       const { id, range, replicas } = partition
       const group = groupAt(goal, range.first) ?? replicas
       const to = group.filter(
@@ -360,16 +355,8 @@ export class ReplicaPlacer {
     })
   }
 
-  /**
-   * Whether a command changes the placement of a large partition without adding a member to it, so that no data has to
-   * be copied.
-   */
-  #isLargeWithoutTransfer(command: MapCommand): boolean {
-    return (
-      command.kind === 'place' &&
-      this.#reports.weightOf(command.partition) > 0 &&
-      command.to.every((member) => command.from.includes(member))
-    )
+  #isLargeWithoutTransfer({ partition, from, to }: Place): boolean {
+    return this.#reports.weightOf(partition) > 0 && to.every((member) => from.includes(member))
   }
 
   /**

@@ -1,5 +1,5 @@
-import { Backoff, BUCKET_COUNT, exponentialDelays, SYSTEM_PARTITION } from '../../../base/index.ts'
-import type { Epoch, MemberId, PartitionId } from '../../../base/index.ts'
+import { Backoff, BUCKET_COUNT, exponentialDelays } from '../../../base/index.ts'
+import type { Epoch, MemberId, PartitionId, PartitionSetting } from '../../../base/index.ts'
 import {
   isSameList,
   memberName,
@@ -13,6 +13,7 @@ import {
   memberById,
   mergeTarget,
   partitionById,
+  partitionCountFor,
   rolesOf,
   runningPlan,
   SAFE_VOTER_COUNT,
@@ -37,7 +38,7 @@ import type { MapChangeValidator } from './map-change-validator.ts'
 import { LaggingMemberTracker } from './lagging-member-tracker.ts'
 import { groupAt, planSteps } from './plan-steps.ts'
 import type { PlannedPartition } from './plan-steps.ts'
-import type { ReplicaPlacer } from './replica-placer.ts'
+import type { Place, ReplicaPlacer } from './replica-placer.ts'
 
 /** Milliseconds that a partition may stay sealed before the attempt to merge it is abandoned. */
 const SEALED_MS_MAX = 2000
@@ -53,13 +54,12 @@ const REPORT_AFTER_MS = 3000
 /** How often the plan's remaining steps are counted, in ms. */
 const COUNT_EVERY_MS = 500
 
-/** The parts of the coordinator that scaling works with. */
 export interface ScalingParts extends Pick<Facts, 'reports' | 'availability'> {
   readonly placement: ReplicaPlacer
   readonly validator: MapChangeValidator
 }
 
-export type PlanSize = Pick<ScalePlan, 'stepCount' | 'sizeBytes'>
+type PlanSize = Pick<ScalePlan, 'stepCount' | 'sizeBytes'>
 
 /** What one check of a running plan works on. */
 interface PlanCheck {
@@ -111,7 +111,6 @@ export class ScalePlanExecutor {
     this.#stallMsMax = stallMsMax
   }
 
-  /** Returns the next commands to apply to the cluster map for the scaling plan in progress. */
   nextCommands(map: ClusterMap, plan: ScalePlan, nowMs: number): readonly MapCommand[] {
     const progress = this.#updateProgress(map, plan, nowMs)
     progress.waitingFor = ''
@@ -134,10 +133,6 @@ export class ScalePlanExecutor {
     return commands
   }
 
-  /**
-   * Updates and returns the progress record of the scaling plan. Starts a new record if the plan or its state has
-   * changed.
-   */
   #updateProgress(map: ClusterMap, plan: ScalePlan, nowMs: number): PlanProgress {
     if (this.#progress?.epoch !== plan.epoch) this.#lagging = new LaggingMemberTracker(this.#parts.reports)
     if (this.#progress?.epoch !== plan.epoch || this.#progress.state !== plan.state) {
@@ -171,11 +166,11 @@ export class ScalePlanExecutor {
    * - Moves of partitions that are being merged. The cluster map rejects them, and they could keep the command that
    * ends the merge from getting into the map's Raft log.
    */
-  #placeReplicas(check: PlanCheck, how: 'repair' | 'balance'): readonly MapCommand[] {
+  #placeReplicas(check: PlanCheck, how: 'repair' | 'balance'): readonly Place[] {
     const { map, plan, nowMs } = check
     return this.#parts.placement.nextCommands(map, how, nowMs).filter((command) => {
-      const partition = command.kind === 'place' ? partitionById(map, command.partition) : undefined
-      if (command.kind !== 'place' || partition === undefined) return true
+      const partition = partitionById(map, command.partition)
+      if (partition === undefined) return true
       if (isMerging(map, partition.position)) return false
       return plan.state === 'running' || hasSameReplicas(this.#reachable(check, command.to, [partition]), command.to)
     })
@@ -226,15 +221,10 @@ export class ScalePlanExecutor {
       const kept = placement.padWithVoters(map, partition, reachableOf(partition.replicas), nowMs)
       // `kept` has current voters in place of unreachable members. If there were too few voters for that, choose other
       // members instead. This redirects a move in progress, so it is not throttled again.
-      const to =
-        repairs === undefined || kept.length === partition.replicas.length
-          ? kept
-          : placement.padWithVoters(
-              map,
-              partition,
-              reachableOf(this.#chooseMergeMembers(map, [partition, partition], candidates, infeasibleMemberOf)),
-              nowMs
-            )
+      const choose = (): readonly MemberId[] =>
+        reachableOf(this.#chooseMergeMembers(map, [partition, partition], candidates, infeasibleMemberOf))
+      const isKept = repairs === undefined || kept.length === partition.replicas.length
+      const to = isKept ? kept : placement.padWithVoters(map, partition, choose(), nowMs)
       return hasSameReplicas(to, partition.replicas)
         ? []
         : [{ kind: 'place', partition: partition.id, from: partition.replicas, to }]
@@ -244,10 +234,9 @@ export class ScalePlanExecutor {
   #merge(check: PlanCheck): readonly MapCommand[] {
     const { map, plan, progress, nowMs } = check
     const goal = goalOf(plan)
-    const commands: MapCommand[] = map.replicaCount !== PLACED_BY_FILE ? [...this.#placeReplicas(check, 'repair')] : []
-    const repaired = new Set(
-      commands.map((command) => (command.kind === 'place' ? command.partition : SYSTEM_PARTITION))
-    )
+    const repairs = map.replicaCount !== PLACED_BY_FILE ? this.#placeReplicas(check, 'repair') : []
+    const repaired = new Set(repairs.map(({ partition }) => partition))
+    const commands: MapCommand[] = [...repairs]
     const smallest = Math.min(...map.partitions.map(bucketCountOf))
     const unsettled = this.#unsettled(map)
     const mayMove = this.#parts.placement.throttle(map, unsettled)
@@ -296,10 +285,8 @@ export class ScalePlanExecutor {
       // one that would leave a single one. A plan that is being cancelled does not wait, because it has to finish.
       const isThirdAwaited = candidates.some((member) => !target.includes(member) && this.#isAwaited(check, member))
       if (plan.state === 'running' && target.length < Math.min(placed.length, isThirdAwaited ? SAFE_VOTER_COUNT : 2)) {
-        progress.waitingFor = `${placed
-          .filter((member) => !target.includes(member))
-          .map((member) => memberName(map, member))
-          .join(', ')} cannot be reached, and no other member can take over`
+        const names = placed.filter((member) => !target.includes(member)).map((member) => memberName(map, member))
+        progress.waitingFor = `${names.join(', ')} cannot be reached, and no other member can take over`
         continue
       }
       const misplaced = [left, right].filter(({ replicas }) => !hasSameRoles(rolesOf(replicas), rolesOf(target)))
@@ -555,13 +542,12 @@ export class ScalePlanExecutor {
       .find((member) => !this.#parts.availability.isPresent(member))
     if (absent !== undefined) return `${memberName(map, absent)} cannot be reached`
     const unreported = unsettled.find(({ id }) => this.#parts.reports.of(id) === undefined)
-    if (unreported === undefined)
-      return (
-        unsettled
-          .flatMap((partition) => partition.replicas.map((member) => this.#lagging.describeLag(map, partition, member)))
-          .find((error) => error !== undefined) ?? ''
-      )
-    return `the master of partition ${map.partitions.indexOf(unreported)} has not reported yet`
+    if (unreported !== undefined)
+      return `the master of partition ${map.partitions.indexOf(unreported)} has not reported yet`
+    const lags = unsettled.flatMap((partition) =>
+      partition.replicas.map((member) => this.#lagging.describeLag(map, partition, member))
+    )
+    return lags.find((lag) => lag !== undefined) ?? ''
   }
 
   /**
@@ -582,11 +568,9 @@ export class ScalePlanExecutor {
     return planSteps(current, goal, this.#parts.placement.candidates(map, nowMs), topologyIn(map))
   }
 
-  /**
-   * Estimates how many steps it takes to reach `partitionCount`, and how many bytes must move. Both go into the plan's
-   * `scale` command.
-   */
-  estimate(map: ClusterMap, partitionCount: number, nowMs: number): PlanSize {
+  /** The number of steps and the bytes to move to reach `setting`. Both go into the plan's `scale` command. */
+  estimate(map: ClusterMap, setting: PartitionSetting, nowMs: number): PlanSize {
+    const partitionCount = partitionCountFor(map, setting)
     const steps = this.#steps(map, { ...desiredShapeOf(map), partitionCount }, nowMs)
     return { stepCount: steps.length, sizeBytes: bytesOf(steps) }
   }
@@ -651,13 +635,10 @@ function stagesOf(
 ): PlanStage[] {
   const kinds: readonly PlanStepKind[] = from === to ? ['move'] : [from < to ? 'split' : 'merge', 'move']
   const current = kinds.find((kind) => remaining.some((step) => step.kind === kind))
+  const currentState = running === undefined ? 'waiting' : 'running'
   return kinds.map((kind) => ({
     kind,
-    state: !remaining.some((step) => step.kind === kind)
-      ? 'done'
-      : kind === current && running !== undefined
-        ? 'running'
-        : 'waiting',
+    state: kind === current ? currentState : remaining.some((step) => step.kind === kind) ? 'waiting' : 'done',
     deadlineMs: kind === current ? running?.deadlineMs : undefined,
     retries: kind === 'merge' ? (running?.mergeRetryCount ?? 0) : 0
   }))

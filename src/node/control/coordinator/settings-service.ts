@@ -88,7 +88,7 @@ export class SettingsService {
     const complete =
       command === undefined
         ? NO_CHANGE
-        : { ...command, ...this.#coordinator.estimate(map, command.partitionCount, nowMs) }
+        : { ...command, ...this.#coordinator.scaling.estimate(map, command.partitionCount, nowMs) }
     if (!replicas.system.proposeMap(complete, requests)) return
     logReplaced(this.#node.log, map, requests)
     this.#proposed = { rejection, callback }

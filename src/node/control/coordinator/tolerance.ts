@@ -196,24 +196,19 @@ export function masterlessCount(view: MastersView): number {
       .filter(({ failure, isDamaged }) => failure === undefined || isDamaged)
       .map((replica) => [replica.partition, replica])
   )
-  return map === undefined
-    ? 0
-    : map.partitions.filter(({ id, replicas: desired }) => {
-        const replica = local.get(id)
-        return replica !== undefined
-          ? replica.master === undefined && !isLedElsewhere(view, replica)
-          : spareOf(reportOf(id)?.voters ?? rolesOf(desired).voters, isPresent) < 0
-      }).length
+  if (map === undefined) return 0
+  return map.partitions.filter(({ id, replicas: desired }) => {
+    const replica = local.get(id)
+    if (replica !== undefined) return replica.master === undefined && !isLedElsewhere(view, replica)
+    return spareOf(reportOf(id)?.voters ?? rolesOf(desired).voters, isPresent) < 0
+  }).length
 }
 
 /**
  * Whether another node is the master of a partition although this node's replica does not hear from it. A firewall may
  * separate the two nodes, or the group may have removed this replica.
  */
-function isLedElsewhere(
-  { nowMs, self, reportOf, isRunning }: MastersView,
-  { partition, group: { lastLeaderContactMs } }: Replica
-): boolean {
+function isLedElsewhere({ nowMs, self, reportOf, isRunning }: MastersView, { partition, group }: Replica): boolean {
   const report = reportOf(partition)
   if (self === undefined || report === undefined || report.master === self || !isRunning(report.master)) return false
   const { voters, learners, unavailable = [], receivedMs } = report
@@ -222,5 +217,5 @@ function isLedElsewhere(
   // A recent report proves that its sender is still the partition's master. But a master sends frequent reports (one
   // per second) only from a few seconds after it has lost contact with a member. So if this replica has only just lost
   // contact with the master, no recent report can be expected yet, and an old one is accepted.
-  return nowMs - receivedMs < REPORT_PROVES_MS || nowMs - lastLeaderContactMs < ELECTION_MS_MAX
+  return nowMs - receivedMs < REPORT_PROVES_MS || nowMs - group.lastLeaderContactMs < ELECTION_MS_MAX
 }

@@ -1,5 +1,6 @@
+import { memoize } from '../../../base/index.ts'
 import type { MemberId, PartitionId } from '../../../base/index.ts'
-import type { ClusterMap, ReplicaFaults, GroupPlacement } from '../../../../protocols/cluster/index.ts'
+import type { ClusterMap, ClusterMessage, GroupPlacement, ReplicaFaults } from '../../../../protocols/cluster/index.ts'
 import type { ClusterView, RpcDispatcher } from '../../cluster/index.ts'
 import type { Coordinator } from '../coordinator/coordinator.ts'
 import type { ReportedPlacement } from '../coordinator/master-report-store.ts'
@@ -28,8 +29,8 @@ export class PlacementReporter {
   readonly #cluster: ClusterView
   readonly #calls: RpcDispatcher
   readonly #coordinator: Coordinator
-  /** `isListener` is needed for every partition, so it is cached with its map. */
-  #listening: { readonly map?: ClusterMap | undefined; readonly isListener: boolean } = { isListener: false }
+  /** Cached for each map, because `isListener` is needed for every partition. */
+  readonly #listensIn = memoize((map: ClusterMap) => listenersOf(map).some((id) => id === this.#cluster.selfMember))
 
   constructor(cluster: ClusterView, calls: RpcDispatcher, coordinator: Coordinator) {
     this.#cluster = cluster
@@ -46,21 +47,19 @@ export class PlacementReporter {
   send(placements: readonly GroupPlacement[], diskHangsMs?: number): void {
     const { map, selfMember: self } = this.#cluster
     if (map === undefined || self === undefined) return
-    const listeners = listenersOf(map)
-    if (listeners.includes(self)) this.#coordinator.report(placements, self)
-    const peers = listeners.flatMap((member) => this.#cluster.peerOf(member) ?? [])
-    this.#calls.send(peers, {
-      kind: 'placement-report',
-      placements,
-      ...(diskHangsMs === undefined ? {} : { diskHangsMs: Math.ceil(diskHangsMs) })
-    })
+    if (this.isListener) this.#coordinator.report(placements, self)
+    this.#send({ placements, ...(diskHangsMs !== undefined && { diskHangsMs: Math.ceil(diskHangsMs) }) })
   }
 
   /** Tells the members that receive placement reports which of this node's own replicas are not intact. */
   sendFaults(faults: ReplicaFaults): void {
+    this.#send({ placements: [], faults })
+  }
+
+  #send(report: Omit<ClusterMessage & { readonly kind: 'placement-report' }, 'kind'>): void {
     const { map } = this.#cluster
     const peers = (map === undefined ? [] : listenersOf(map)).flatMap((member) => this.#cluster.peerOf(member) ?? [])
-    this.#calls.send(peers, { kind: 'placement-report', placements: [], faults })
+    this.#calls.send(peers, { kind: 'placement-report', ...report })
   }
 
   /**
@@ -71,13 +70,8 @@ export class PlacementReporter {
     return this.isListener ? this.#coordinator.reports.of(partition) : undefined
   }
 
-  /** Whether the partitions' masters send this node their reports on where the replicas are (see `listenersOf`). */
   get isListener(): boolean {
     const { map } = this.#cluster
-    if (map !== this.#listening.map) {
-      const self = this.#cluster.selfMember
-      this.#listening = { map, isListener: map !== undefined && self !== undefined && listenersOf(map).includes(self) }
-    }
-    return this.#listening.isListener
+    return map !== undefined && this.#listensIn(map)
   }
 }

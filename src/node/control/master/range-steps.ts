@@ -4,10 +4,6 @@ import { partitionAt, partitionById } from '../../../core/cluster-map/index.ts'
 import type { ClusterMap } from '../../../../protocols/cluster/index.ts'
 import type { SliceCommand } from '../../../../protocols/kv/index.ts'
 
-/**
- * What a partition's master passes to `nextSliceCommand`: the buckets that the partition has now, and the cluster map,
- * which says which buckets it should have.
- */
 export interface RangeView {
   readonly self: MemberId
   readonly partition: PartitionId
@@ -23,12 +19,8 @@ export interface RangeView {
  * A master does nothing while its map is older than the map that caused the partition's last change (`slice.mapEpoch`).
  * Otherwise it could repeat changes that were made long ago.
  */
-export function nextSliceCommand({
-  self,
-  partition,
-  slice: { range, sealed, mapEpoch: followed },
-  map
-}: RangeView): SliceCommand | undefined {
+export function nextSliceCommand({ self, partition, slice, map }: RangeView): SliceCommand | undefined {
+  const { range, sealed, mapEpoch: followed } = slice
   const placed = partitionById(map, partition)
   const { epoch: mapEpoch } = map
   if (placed === undefined || (followed !== undefined && mapEpoch < followed)) return undefined

@@ -13,7 +13,7 @@ import {
   topologyIn
 } from '../../../core/cluster-map/index.ts'
 import type { GroupRoles } from '../../../core/cluster-map/index.ts'
-import type { ClusterMap, GroupPlacement, SealReport, SliceReport } from '../../../../protocols/cluster/index.ts'
+import type { ClusterMap, GroupPlacement, SealReport } from '../../../../protocols/cluster/index.ts'
 import { encodeSliceCommand } from '../../../../protocols/kv/index.ts'
 import type { LoggedConfiguration } from '../../../../protocols/replication/index.ts'
 import type { ControlContext } from '../context.ts'
@@ -70,6 +70,8 @@ const UNHEARD_TIMEOUTS = 2
  */
 const JUST_RESPONDED_SHARE = 0.6
 
+type Followers = Replica['group']['followers']
+
 /** The lists of followers with a problem that a report may have. */
 const PROBLEMS = ['full', 'silent', 'unavailable', 'unusable', 'incomplete'] as const
 type Problems = Readonly<Record<(typeof PROBLEMS)[number], readonly MemberId[]>>
@@ -98,12 +100,11 @@ export class PlacementReconciler {
   readonly #removals: ReplicaRemovalGuard
   /** Milliseconds of silence after which a member counts as absent. */
   readonly #silenceMsMax: number
+  readonly #unheardMs: number
   /** Milliseconds of silence after which a member's replica should move to another member. */
   readonly #replaceAfterMs: number
   readonly #progress = new Map<PartitionId, Progress>()
-  /**
-   * For each partition, the log position of the last proposed change to its buckets. The change may still be unapplied.
-   */
+  /** For each partition, the log position of the last proposed change to its buckets, which may be unapplied. */
   readonly #proposed = new Map<PartitionId, AppliedPosition>()
   /** The time at which each partition that has to split will be split. */
   readonly #splitAtMs = new Map<PartitionId, number>()
@@ -117,7 +118,6 @@ export class PlacementReconciler {
   /** The members to which partitions' masters send their reports on where the replicas are. */
   #listeners: readonly MemberId[] = []
   readonly #timer: Timer
-  /** The cluster map as it was when the reconciler last ran. */
   #map: ClusterMap | undefined
   /**
    * Whether a change of the number of partitions, or a member's leave, is in progress and needs reports from every
@@ -131,6 +131,7 @@ export class PlacementReconciler {
     this.#reports = reports
     this.#removals = removals
     this.#silenceMsMax = electionTimeoutMsMin
+    this.#unheardMs = UNHEARD_TIMEOUTS * electionTimeoutMsMin
     this.#replaceAfterMs = replaceAfterMs
     const { cluster, replicas, timers } = node
     let seen = { map: cluster.map, activity: 0 }
@@ -149,7 +150,6 @@ export class PlacementReconciler {
     this.checkSoon()
   }
 
-  /** Has all replicas checked at once. */
   checkSoon(): void {
     this.#timer.startBy(0)
   }
@@ -226,14 +226,11 @@ export class PlacementReconciler {
     self: MemberId,
     nowMs: number
   ): GroupPlacement | undefined {
-    const {
-      partition,
-      group: { configuration, term, fullMembers: full },
-      machine: { slice, sliceVersion }
-    } = replica
-    if (slice !== undefined && slice.sealed !== undefined) this.#timer.startBy(nowMs + SHORT_STEP_EVERY_MS)
-    const seal =
-      slice === undefined || slice.sealed === undefined ? undefined : this.#sealed(replica, slice.sealed, nowMs)
+    const { partition } = replica
+    const { configuration, term, fullMembers: full } = replica.group
+    const { slice, sliceVersion } = replica.machine
+    if (slice?.sealed !== undefined) this.#timer.startBy(nowMs + SHORT_STEP_EVERY_MS)
+    const seal = slice?.sealed === undefined ? undefined : this.#sealed(replica, slice.sealed, nowMs)
     const known = this.#progress.get(partition)
     // Wait at least `#silenceMsMax` before reporting a follower as silent: in quiescent groups, followers respond
     // rarely.
@@ -285,10 +282,13 @@ export class PlacementReconciler {
     const state = { term, desired, configuration, sliceVersion, unconfirmedCount: seal?.unconfirmed.length }
     this.#progress.set(partition, { ...state, ...reported, isSettled, reportedMs: nowMs })
     const [{ keyCount }, slewEndMs = 0] = [replica.machine, slice?.catalog?.slewEndMs]
-    const report: SliceReport | undefined =
-      slice === undefined
-        ? undefined
-        : { range: slice.range, keyCount, sizeBytes: slice.sizeBytes, seal, ...(slewEndMs > 0 && { slewEndMs }) }
+    const report = slice && {
+      range: slice.range,
+      keyCount,
+      sizeBytes: slice.sizeBytes,
+      seal,
+      ...(slewEndMs > 0 && { slewEndMs })
+    }
     const lists = Object.fromEntries(Object.entries(reported).filter(([, members]) => members.length > 0))
     return { partition, term, index: configuration.index, ...roles, slice: report, mapEpoch: map.epoch, ...lists }
   }
@@ -297,17 +297,14 @@ export class PlacementReconciler {
    * Live members that this master has not heard from for some seconds, and voters that wait for a snapshot because they
    * lack the partition's data. While there are any, the next check follows soon.
    */
-  #unavailable(followers: Replica['group']['followers'], nowMs: number): readonly MemberId[] {
-    const silenceMs = UNHEARD_TIMEOUTS * this.#silenceMsMax
-    const isStateless = ({ isLearner, hasState }: (typeof followers)[number]): boolean => !isLearner && !hasState
-    const unresponsive = followers.filter(
-      (follower) =>
-        isStateless(follower) || (nowMs - follower.silentSinceMs >= silenceMs / 2 && this.#isAlive(follower.member))
-    )
-    if (unresponsive.length > 0) this.#timer.startBy(nowMs + CHECK_EVERY_MS)
-    return unresponsive
-      .filter((follower) => isStateless(follower) || nowMs - follower.silentSinceMs >= silenceMs)
-      .map(({ member }) => member)
+  #unavailable(followers: Followers, nowMs: number): readonly MemberId[] {
+    const silentFor = (silenceMs: number): Followers =>
+      followers.filter(
+        ({ member, isLearner, hasState, silentSinceMs }) =>
+          (!isLearner && !hasState) || (nowMs - silentSinceMs >= silenceMs && this.#isAlive(member))
+      )
+    if (silentFor(this.#unheardMs / 2).length > 0) this.#timer.startBy(nowMs + CHECK_EVERY_MS)
+    return silentFor(this.#unheardMs).map(({ member }) => member)
   }
 
   /**
@@ -318,21 +315,16 @@ export class PlacementReconciler {
    * data, the next check is scheduled soon.
    * @param known the members that this master last reported as incomplete
    */
-  #incomplete(
-    { group: { configuration, followers } }: Replica,
-    map: ClusterMap,
-    known: readonly MemberId[],
-    nowMs: number
-  ): readonly MemberId[] {
-    const silenceMs = UNHEARD_TIMEOUTS * this.#silenceMsMax
+  #incomplete({ group }: Replica, map: ClusterMap, known: readonly MemberId[], nowMs: number): readonly MemberId[] {
+    const { configuration, followers } = group
     const lacking = followers.filter(
       ({ isLearner, hasState, matchIndex }) => isLearner && (!hasState || matchIndex < configuration.index)
     )
     const live = lacking.filter(
-      ({ member, silentSinceMs }) => nowMs - silentSinceMs < silenceMs || this.#isAlive(member)
+      ({ member, silentSinceMs }) => nowMs - silentSinceMs < this.#unheardMs || this.#isAlive(member)
     )
     if (live.length > 0) this.#timer.startBy(nowMs + CHECK_EVERY_MS)
-    const lackedBefore = ({ member, repliedMs }: (typeof followers)[number]): boolean =>
+    const lackedBefore = ({ member, repliedMs }: Followers[number]): boolean =>
       repliedMs > -Infinity && known.includes(member) // a new master does not know what an absent learner has
     return lacking
       .filter(
@@ -353,7 +345,7 @@ export class PlacementReconciler {
         // Whether the follower's replica is new and has received no snapshot, perhaps because the snapshot does not fit
         // on its disk.
         const lacksState = !hasState || (mode === 'snapshot' && !hasOldState)
-        const isSilent = nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax
+        const isSilent = nowMs - silentSinceMs >= this.#unheardMs
         return (
           !isReceivingSnapshot && !fullMembers.includes(member) && (isSilent ? this.#isReached(member) : lacksState)
         )
@@ -383,7 +375,6 @@ export class PlacementReconciler {
     return this.#node.health.isConnected(member) === true && this.#isAlive(member)
   }
 
-  /** Whether a member is alive, according to the failure detector. */
   #isAlive(member: MemberId): boolean {
     const { health } = this.#node
     return health.isPresent(member) && !health.isSuspect(member)
@@ -434,16 +425,16 @@ export class PlacementReconciler {
    * only as spare copies of the data are left out.
    */
   #currentRoles(
-    { partition, group: { configuration, followers } }: Replica,
+    { partition, group }: Replica,
     map: ClusterMap,
     desired: readonly MemberId[],
     nowMs: number
   ): GroupRoles {
-    const lostCount = followers.filter(
+    const lostCount = group.followers.filter(
       ({ member, hasState, repliedMs }) =>
         !hasState && nowMs - repliedMs > this.#silenceMsMax && desired.includes(member)
     ).length
-    return withoutSpares(configuration, desired, spareReplicaPolicyOf(map, partition), lostCount)
+    return withoutSpares(group.configuration, desired, spareReplicaPolicyOf(map, partition), lostCount)
   }
 
   /**
@@ -454,10 +445,8 @@ export class PlacementReconciler {
    * @returns whether there is nothing left to do
    */
   #step(replica: Replica, map: ClusterMap, desired: readonly MemberId[], self: MemberId, nowMs: number): boolean {
-    const {
-      partition,
-      machine: { slice }
-    } = replica
+    const { partition } = replica
+    const { slice } = replica.machine
     const isPlaced =
       hasSameRoles(this.#currentRoles(replica, map, desired, nowMs), rolesOf(desired)) && !replica.group.isAnyLogLost
     if (slice === undefined) {
@@ -503,7 +492,6 @@ export class PlacementReconciler {
     return false
   }
 
-  /** Takes the next step in moving the partition's Raft group to the `desired` members, if one is possible now. */
   #move(replica: Replica, map: ClusterMap, desired: readonly MemberId[], self: MemberId, nowMs: number): void {
     const { configuration } = replica.group
     const followers = replica.group.followers.map(
@@ -513,7 +501,7 @@ export class PlacementReconciler {
         hasLostLog,
         hasState,
         isPresent: nowMs - repliedMs <= this.#silenceMsMax,
-        isSilent: nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax,
+        isSilent: nowMs - silentSinceMs >= this.#unheardMs,
         hasJustResponded: nowMs - repliedMs <= this.#silenceMsMax * JUST_RESPONDED_SHARE,
         // `isCaughtUp` alone is not enough: until a new master's first heartbeat, it is true for any follower that
         // responds.

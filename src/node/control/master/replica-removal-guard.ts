@@ -34,10 +34,8 @@ export class ReplicaRemovalGuard {
    */
   allows(replica: Replica, member: MemberId): boolean {
     const { health, options, repairs, turn } = this.#node
-    const {
-      machine: { slice, storedBytes },
-      group: { followers, configuration }
-    } = replica
+    const { slice, storedBytes } = replica.machine
+    const { followers, configuration } = replica.group
     const leaver = followers.find((each) => each.member === member)
     if (slice === undefined || leaver === undefined || storedBytes === 0) return true
     if (leaver.hasLostLog) return this.#verified.ensure(replica)

@@ -94,14 +94,9 @@ export type Step =
  *   respond. The same holds for machines.
  */
 export function nextStep(view: StepView): Step | undefined {
-  const {
-    self,
-    configuration: { voters, learners },
-    followers,
-    desired,
-    spares: { replicaCount, mayKeep },
-    mayDelete = () => true
-  } = view
+  const { self, followers, desired, mayDelete = () => true } = view
+  const { voters, learners } = view.configuration
+  const { replicaCount, mayKeep } = view.spares
   const followerOf = (member: MemberId): StepFollower | undefined => followers.find((each) => each.member === member)
   const isPresent = (member: MemberId): boolean => member === self || followerOf(member)?.isPresent === true
   const hasJustResponded = (member: MemberId): boolean =>
@@ -163,11 +158,12 @@ export function nextStep(view: StepView): Step | undefined {
   const ready = learners
     .filter((member) => desired.voters.includes(member) && isReady(member))
     .sort((a, b) => votersBeside(a) - votersBeside(b))
+  const isAnyBehind = learners.some((member) => isDesired(member) && !isReady(member))
   if (ready[0] !== undefined) {
     const mayStop = (member: MemberId): boolean =>
       member === self ? view.isDraining === true : followerOf(member)?.isUnfit === true
     if (mayLeave && !isPresent(leaver) && !(staying.length === 2 && staying.some(mayStop))) return removeVote(leaver)
-    const isLast = newMember === undefined && !learners.some((member) => isDesired(member) && !isReady(member))
+    const isLast = newMember === undefined && !isAnyBehind
     const makesHalf =
       voters.length > 1 &&
       levelsOf(view).some((level) => 2 * othersInZone(voters, ready[0]!, level) === voters.length - 1)
@@ -177,10 +173,7 @@ export function nextStep(view: StepView): Step | undefined {
       return { kind: 'promote', member: ready[0] }
   }
   if (newMember !== undefined) return { kind: 'add-learner', member: newMember }
-  if (
-    learners.some((member) => isDesired(member) && !isReady(member)) ||
-    desired.voters.some((member) => !voters.includes(member))
-  ) {
+  if (isAnyBehind || desired.voters.some((member) => !voters.includes(member))) {
     return mayLeave && (unreachableCount > 1 || (unreachableCount === 1 && voters.length % 2 === 0))
       ? removeVote(leaver)
       : undefined

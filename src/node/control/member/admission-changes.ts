@@ -26,21 +26,14 @@ export function changeAdmission(
   options: CallOptions,
   callback: ChangeCallback
 ): void {
-  changeAndAwaitMap(
-    parts,
-    {
-      needsConfirmation: change.kind === 'revoke-node' && !change.force,
-      commandFor: (map) =>
-        change.kind === 'revoke-node'
-          ? buildRevocation(map, peers, change)
-          : change.kind === 'cancel-invites'
-            ? { ...change, epoch: map.epoch }
-            : change,
-      isSeen: (map, command) => applyMapCommand(map, command).outcome !== 'changed'
-    },
-    options,
-    callback
-  )
+  const commandFor = (map: ClusterMap): AdmissionCommand | KvErrorDetail => {
+    if (change.kind === 'revoke-node') return buildRevocation(map, peers, change)
+    return change.kind === 'cancel-invites' ? { ...change, epoch: map.epoch } : change
+  }
+  const needsConfirmation = change.kind === 'revoke-node' && !change.force
+  const isSeen = (map: ClusterMap, command: AdmissionCommand): boolean =>
+    applyMapCommand(map, command).outcome !== 'changed'
+  changeAndAwaitMap(parts, { needsConfirmation, commandFor, isSeen }, options, callback)
 }
 
 /**
@@ -59,19 +52,17 @@ function buildRevocation(
     .filter((peer) => memberByPeer(map, peer) === undefined)
   const unrevoked = named.filter((each) => !isRevoked(map, each))
   const isId = member === undefined && isPeerId(node) && node.startsWith(NODE_ID_START)
+  const reject = (reason: string): KvErrorDetail => ({ code: 'change_rejected', reason })
   if (!isId && member?.peer === undefined && unrevoked.length > 1)
-    return {
-      code: 'change_rejected',
-      reason: `several nodes have had the name ${node}; revoke one by its peer id: ${unrevoked.slice(0, NAMED_MAX).join(', ')}`
-    }
+    return reject(
+      `several nodes have had the name ${node}; revoke one by its peer id: ${unrevoked.slice(0, NAMED_MAX).join(', ')}`
+    )
   const peer = isId ? toPeerId(node) : (member?.peer ?? unrevoked[0] ?? named[0])
-  if (peer === self)
-    return { code: 'change_rejected', reason: 'a node cannot revoke itself: send the request to another member' }
+  if (peer === self) return reject('a node cannot revoke itself: send the request to another member')
   if (peer !== undefined) return { kind: 'revoke-node', peer, force }
-  return {
-    code: 'change_rejected',
-    reason: `no known node has the name ${node}. A forgotten node can be revoked by its peer id, which the logs have. It is also kept out once the cluster admits only invited nodes: run "gokeydb invite", then "gokeydb invite cancel"`
-  }
+  return reject(
+    `no known node has the name ${node}. A forgotten node can be revoked by its peer id, which the logs have. It is also kept out once the cluster admits only invited nodes: run "gokeydb invite", then "gokeydb invite cancel"`
+  )
 }
 
 /** The prefix of every Ed25519 peer id. Checking it keeps a long mistyped name from passing for a peer id. */

@@ -1,4 +1,3 @@
-import type { NodeName } from '../../../base/index.ts'
 import {
   fileShapeOf,
   judgeFirstFile,
@@ -50,7 +49,6 @@ const NO_RESPONSE = 'no coordinator is elected, or it cannot be reached; "gokeyd
 export class ConfigEditProposer {
   readonly #node: ControlContext
   readonly #rpc: CoordinatorRpc<'settings'>
-  readonly #self: NodeName
   /** The cluster-wide settings in this node's configuration file. Undefined if this node was started without a file. */
   readonly #file: (Omit<FileSettings, 'edits'> & { readonly values: SettingValues }) | undefined
   #edits: readonly SettingEdit[]
@@ -72,22 +70,18 @@ export class ConfigEditProposer {
   #isSilenceLogged = false
   readonly #timer: Timer
 
-  /**
-   * Loads from the node's disk the edits of its configuration file that the cluster has not applied or rejected yet.
-   */
   constructor(node: ControlContext, rpc: CoordinatorRpc<'settings'>) {
-    const { name, origin, clusterName } = node.options
+    const { origin, clusterName } = node.options
     const file = configuredSettings(origin)
     this.#node = node
     this.#rpc = rpc
-    this.#self = name
-    this.#file = file && { ...file, values: valuesOf(fileShapeOf(file.partitionCount, file.placement)) }
+    const shape = file && fileShapeOf(file.partitionCount, file.placement)
+    this.#file = shape && { ...file, values: valuesOf(shape) }
     this.#edits = file === undefined ? [] : (node.boot.node.edits ?? [])
     const { memberId, isJoining } = node.boot.node
     this.#isFirstFile = file !== undefined && (memberId === undefined || isJoining)
     node.timers.poll((nowMs) => {
-      if (file !== undefined && this.#isFirstFile)
-        this.#compareFirstFile(fileShapeOf(file.partitionCount, file.placement), nowMs)
+      if (shape !== undefined && this.#isFirstFile) this.#compareFirstFile(shape, nowMs)
     })
     this.#timer = node.timers.add('propose edits of the file', (nowMs) => this.#propose(nowMs))
     if (this.#edits.length > 0) this.#timer.start(node.turn.nowMs)
@@ -126,20 +120,16 @@ export class ConfigEditProposer {
     if (this.#edits.every(({ before }) => before.length === 0) && !this.#isRetryDue(map, file.values, nowMs)) return
     this.#timer.stop()
     this.#requestedMs = nowMs
-    this.#rpc.request(
-      { file: { partitionCount: file.partitionCount, placement: file.placement, edits: this.#edits } },
-      RESPONSE_TIMEOUT_MS,
-      nowMs,
-      (response) => {
-        this.#timer.start(nowMs + CHECK_EVERY_MS)
-        if (response !== undefined) this.#onResponse(response, file.values)
-        else if (!this.#isSilenceLogged)
-          this.#node.log.warn('an edit of the configuration file has no response yet, and is proposed again', {
-            reason: NO_RESPONSE
-          })
-        this.#isSilenceLogged = response === undefined
-      }
-    )
+    const { values, ...settings } = file
+    this.#rpc.request({ file: { ...settings, edits: this.#edits } }, RESPONSE_TIMEOUT_MS, nowMs, (response) => {
+      this.#timer.start(nowMs + CHECK_EVERY_MS)
+      if (response !== undefined) this.#onResponse(response, values)
+      else if (!this.#isSilenceLogged)
+        this.#node.log.warn('an edit of the configuration file has no response yet, and is proposed again', {
+          reason: NO_RESPONSE
+        })
+      this.#isSilenceLogged = response === undefined
+    })
   }
 
   /** Once this node is a member, turns the settings that only its file has into edits, and logs other differences. */
@@ -211,16 +201,12 @@ export class ConfigEditProposer {
   #onResponse(response: SettingsResponse, values: SettingValues): void {
     this.#respondedEpoch = response.epoch
     for (const { setting } of this.#edits)
-      this.#report(setting, values, editOutcome(response, setting, values[setting], this.#self))
+      this.#report(setting, values, editOutcome(response, setting, values[setting], this.#node.options.name))
     const open = this.#edits.filter(({ setting }) => this.#outcomes.get(setting)?.outcome !== 'dropped')
     if (open.length < this.#edits.length || open.some(({ before }) => before.length > 0))
       this.#keep(open.map(({ setting }) => ({ setting, before: [] })))
   }
 
-  /**
-   * Logs the outcome of a configuration file's edit of `setting`, unless it is the same as the last one logged for that
-   * setting.
-   */
   #report(setting: SettingName, values: SettingValues, found: EditOutcome): void {
     const { outcome, detail, isWarning } = found
     if (this.#outcomes.get(setting)?.detail === detail) return

@@ -1,6 +1,5 @@
 import { assert, memoize, validatePartitionCount, SYSTEM_PARTITION } from '../../../base/index.ts'
-import type { Generation, KvErrorDetail, PartitionSetting } from '../../../base/index.ts'
-import { memberById } from '../../../core/cluster-map/index.ts'
+import type { KvErrorDetail, MemberId, PartitionSetting } from '../../../base/index.ts'
 import type { MapCommand, MapMember } from '../../../../protocols/cluster/index.ts'
 import type { CallOptions, ChangeCallback, ChangeMemberOptions, PlanCallback } from '../../../ports/index.ts'
 import type { CoordinatorRpc, JoinRequest, RpcReply } from '../../cluster/index.ts'
@@ -38,7 +37,6 @@ export class CoordinatorClient {
   readonly #node: ControlContext
   readonly #changes: MapChangeProposer
   readonly #rpc: CoordinatorRpc<'plan'>
-  readonly #generation: Generation
   #exitRequestCount = 0
   /**
    * Converts the coordinator's reply about the plan to change the number of partitions into a report for operators.
@@ -55,7 +53,6 @@ export class CoordinatorClient {
     this.#node = node
     this.#changes = changes
     this.#rpc = rpc
-    this.#generation = node.boot.generation
   }
 
   /** Requests that a member leaves, or that a leaving member stays (`NodeApi.changeMember`). */
@@ -67,28 +64,15 @@ export class CoordinatorClient {
     callback: ChangeCallback
   ): void {
     const { map, selfMember: self } = this.#node.cluster
-    if (map === undefined) {
-      callback(NO_CLUSTER)
-      return
-    }
-    const member =
-      name !== undefined
-        ? map.members.find((each) => each.name === name)
-        : self === undefined
-          ? undefined
-          : memberById(map, self)
-    if (member === undefined) {
-      callback(
-        name === undefined
-          ? { code: 'not_ready', reason: 'it is no member of the cluster' }
-          : { code: 'member_unknown', name }
-      )
-      return
-    }
+    if (map === undefined) return callback(NO_CLUSTER)
+    const member = map.members.find((each) => (name === undefined ? each.id === self : each.name === name))
+    if (member === undefined) return callback(name === undefined ? NO_MEMBER : { code: 'member_unknown', name })
     const isExit = change === 'leave' && options.whileRunning === true
-    const command: MapCommand = isExit
-      ? { kind: change, member: member.id, generation: this.#generation }
-      : { kind: change, member: member.id }
+    const command: MapCommand = {
+      kind: change,
+      member: member.id,
+      ...(isExit && { generation: this.#node.boot.generation })
+    }
     if (isExit) this.#exitRequestCount++
     this.#changes.request(command, options, nowMs, (given) => {
       if (isExit) this.#exitRequestCount--
@@ -110,54 +94,33 @@ export class CoordinatorClient {
    */
   recover(names: readonly string[], options: CallOptions, nowMs: number, callback: ChangeCallback): void {
     const { map } = this.#node.cluster
-    const lost = map === undefined ? [] : names.map((name) => map.members.find((each) => each.name === name)?.id)
-    const unknown = names.find((_name, index) => lost[index] === undefined)
-    if (map === undefined) callback(NO_CLUSTER)
-    else if (unknown !== undefined) callback({ code: 'member_unknown', name: unknown })
-    else if (
-      options.requester?.hasToken === true &&
-      2 * map.systemVoters.filter((id) => lost.includes(id)).length >= map.systemVoters.length
-    )
-      callback(NOT_BY_TOKEN)
-    else {
-      this.#changes.request(
-        { kind: 'recover', lost: [...new Set(lost.flatMap((member) => member ?? []))], groups: [] },
-        options,
-        nowMs,
-        (given) => {
-          // Report a timeout as an unknown outcome, because a recovery may take a minute: a node with an outdated
-          // cluster map waits that long before it accepts a newer one from peers that it does not know.
-          callback(
-            given.kind === 'timeout' && !this.#isWithoutMembers
-              ? { code: 'change_unknown', reason: RECOVERY_OPEN }
-              : this.#failureOf(given)
-          )
-        }
-      )
+    if (map === undefined) return callback(NO_CLUSTER)
+    const lost = new Set<MemberId>()
+    for (const name of names) {
+      const member = map.members.find((each) => each.name === name)
+      if (member === undefined) return callback({ code: 'member_unknown', name })
+      lost.add(member.id)
     }
+    const losesHalf = 2 * map.systemVoters.filter((id) => lost.has(id)).length >= map.systemVoters.length
+    if (options.requester?.hasToken === true && losesHalf) return callback(NOT_BY_TOKEN)
+    this.#changes.request({ kind: 'recover', lost: [...lost], groups: [] }, options, nowMs, (given) => {
+      // Report a timeout as an unknown outcome, because a recovery may take a minute: a node with an outdated cluster
+      // map waits that long before it accepts a newer one from peers that it does not know.
+      const isOpen = given.kind === 'timeout' && !this.#isWithoutMembers
+      callback(isOpen ? { code: 'change_unknown', reason: RECOVERY_OPEN } : this.#failureOf(given))
+    })
   }
 
-  /** Requests another number of partitions. */
   scale(partitionCount: PartitionSetting, options: CallOptions, nowMs: number, callback: ChangeCallback): void {
     const error = partitionCount === 'auto' ? undefined : validatePartitionCount(partitionCount)
-    if (error !== undefined) callback({ code: 'bad_request', field: 'partitions', reason: error })
-    else
-      this.change(
-        { kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0 },
-        options,
-        nowMs,
-        callback
-      )
+    if (error !== undefined) return callback({ code: 'bad_request', field: 'partitions', reason: error })
+    const command = { kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0 } as const
+    this.change(command, options, nowMs, callback)
   }
 
-  /** Requests that the coordinator cancels the running plan. */
   cancelPlan(options: CallOptions, nowMs: number, callback: ChangeCallback): void {
-    this.change(
-      { kind: 'cancel', epoch: undefined, reason: 'an operator cancelled it', byOperator: true },
-      options,
-      nowMs,
-      callback
-    )
+    const command = { kind: 'cancel', epoch: undefined, reason: 'an operator cancelled it', byOperator: true } as const
+    this.change(command, options, nowMs, callback)
   }
 
   /** Forwards a peer's request for admission to the coordinator, which the peer may be unable to reach. */
@@ -165,13 +128,9 @@ export class CoordinatorClient {
     const { cluster, outbox } = this.#node
     if (this.#changes.count >= ADMISSIONS_MAX) return
     this.#changes.request({ kind: 'admit', ...joining }, { timeoutMs: ADMIT_MS }, nowMs, (response) => {
-      if (response.kind === 'rejected')
-        outbox.cluster(joining.peer, {
-          kind: 'reject',
-          code: response.code,
-          reason: response.reason,
-          clusterId: cluster.map?.clusterId
-        })
+      if (response.kind !== 'rejected') return
+      const { code, reason } = response
+      outbox.cluster(joining.peer, { kind: 'reject', code, reason, clusterId: cluster.map?.clusterId })
     })
   }
 
@@ -181,10 +140,7 @@ export class CoordinatorClient {
    */
   change(command: MapCommand, options: CallOptions, nowMs: number, callback: ChangeCallback): void {
     if (this.#node.cluster.map === undefined) callback(NO_CLUSTER)
-    else
-      this.#changes.request(command, options, nowMs, (given) => {
-        callback(this.#failureOf(given))
-      })
+    else this.#changes.request(command, options, nowMs, (given) => callback(this.#failureOf(given)))
   }
 
   /**
@@ -193,16 +149,13 @@ export class CoordinatorClient {
    */
   plan(partitionCount: number | undefined, options: CallOptions, nowMs: number, callback: PlanCallback): void {
     const error = partitionCount === undefined ? undefined : validatePartitionCount(partitionCount)
-    if (error !== undefined)
-      callback({ kind: 'failed', detail: { code: 'bad_request', field: 'partitions', reason: error } })
-    else if (this.#node.cluster.map === undefined) callback({ kind: 'failed', detail: NO_CLUSTER })
-    else {
-      this.#rpc.request({ partitionCount }, options.timeoutMs, nowMs, (found) => {
-        if (found === undefined)
-          callback({ kind: 'failed', detail: { code: 'not_ready', reason: this.#noResponseReason(undefined) } })
-        else callback({ kind: 'plan', plan: this.#reportOf(found) })
-      })
-    }
+    const fail = (detail: KvErrorDetail): void => callback({ kind: 'failed', detail })
+    if (error !== undefined) return fail({ code: 'bad_request', field: 'partitions', reason: error })
+    if (this.#node.cluster.map === undefined) return fail(NO_CLUSTER)
+    this.#rpc.request({ partitionCount }, options.timeoutMs, nowMs, (found) => {
+      if (found === undefined) fail({ code: 'not_ready', reason: this.#noResponseReason(undefined) })
+      else callback({ kind: 'plan', plan: this.#reportOf(found) })
+    })
   }
 
   /**
@@ -232,11 +185,8 @@ export class CoordinatorClient {
    * has no replicas.
    */
   get #isWithoutMembers(): boolean {
-    const {
-      cluster: { map, selfMember },
-      health
-    } = this.#node
-    return selfMember === undefined && map?.members.every(({ id }) => !health.isPresent(id)) === true
+    const { cluster, health } = this.#node
+    return cluster.selfMember === undefined && cluster.map?.members.every(({ id }) => !health.isPresent(id)) === true
   }
 
   /** Why the coordinator has not responded, as text for operators. */
@@ -261,4 +211,5 @@ export class CoordinatorClient {
 
 const RECOVERY_OPEN =
   'the nodes that are left have not agreed yet which replicas to continue from: run the same command again in a minute'
-const NO_CLUSTER = { code: 'not_ready', reason: 'it belongs to no cluster yet' } as const
+const NO_MEMBER = { code: 'not_ready', reason: 'it is no member of the cluster' } as const
+export const NO_CLUSTER = { code: 'not_ready', reason: 'it belongs to no cluster yet' } as const

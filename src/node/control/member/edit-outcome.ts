@@ -8,10 +8,7 @@ import type { SettingsResponse } from '../coordinator/settings-service.ts'
  * proposes it to the cluster.
  */
 export interface EditOutcome {
-  /**
-   * What became of the edit of a setting in the configuration file. A `waiting` edit is proposed to the cluster again
-   * later, and a `dropped` one is not.
-   */
+  /** A `waiting` edit is proposed to the cluster again later, and a `dropped` one is not. */
   readonly outcome: 'accepted' | 'waiting' | 'dropped'
   /** What happened, and what an operator can do about it. */
   readonly detail: string
@@ -71,27 +68,24 @@ export function droppedOutcome(
 function acceptedOutcome(requests: readonly SettingRequest[], edit: SettingRequest): EditOutcome {
   const older = followedRequest(requests.slice(0, requests.indexOf(edit)), edit.setting)
   const isSame = older?.value === edit.value
+  const { leaving, missing } = edit
   const details = [
     older === undefined
       ? 'it is the newest request'
-      : isSame
-        ? `the cluster already has ${describeRequest(older)}`
-        : `it replaces ${describeRequest(older)}`,
-    ...(edit.leaving.length === 0
-      ? []
-      : [
-          `it takes back "gokeydb leave" for ${edit.leaving.join(', ')}, because cluster.master_slaves places replicas on ${edit.leaving.length === 1 ? 'that node' : 'those nodes'}`
-        ]),
-    ...(edit.missing.length === 0
-      ? []
-      : [
-          `it adds members that are new or had left, and waits until they run with this file: ${edit.missing.join(', ')}`
-        ])
+      : `${isSame ? 'the cluster already has' : 'it replaces'} ${describeRequest(older)}`
   ]
+  if (leaving.length > 0)
+    details.push(
+      `it takes back "gokeydb leave" for ${leaving.join(', ')}, because cluster.master_slaves places replicas on ${leaving.length === 1 ? 'that node' : 'those nodes'}`
+    )
+  if (missing.length > 0)
+    details.push(
+      `it adds members that are new or had left, and waits until they run with this file: ${missing.join(', ')}`
+    )
   return {
     outcome: 'accepted',
     detail: details.join('; '),
-    isWarning: (older?.source === 'command' && !isSame) || edit.leaving.length > 0
+    isWarning: (older?.source === 'command' && !isSame) || leaving.length > 0
   }
 }
 

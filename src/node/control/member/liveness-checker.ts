@@ -4,6 +4,7 @@ import type { ClusterMap, MapMember, NodeCondition } from '../../../../protocols
 import type { RpcReply } from '../../cluster/index.ts'
 import type { ControlContext } from '../context.ts'
 import type { Coordinator } from '../coordinator/coordinator.ts'
+import { replaceAbsent } from '../coordinator/replacements.ts'
 
 /**
  * A member that does not respond to the coordinator for this many SWIM probe intervals, but that SWIM does not suspect,
@@ -32,7 +33,6 @@ export class LivenessChecker {
   readonly #node: ControlContext
   readonly #coordinator: Coordinator
   readonly #pollMembers: PollMembers
-  readonly #unreachedMs: number
   /** The latest request of each kind from each member. They get their responses after the next poll. */
   readonly #queued = new Map<string, PollCallback>()
   #isPolling = false
@@ -44,7 +44,6 @@ export class LivenessChecker {
     this.#node = node
     this.#coordinator = coordinator
     this.#pollMembers = pollMembers
-    this.#unreachedMs = UNREACHED_PROBES * node.options.tuning.probeIntervalMs
   }
 
   /**
@@ -59,8 +58,7 @@ export class LivenessChecker {
     const missingCount = this.#coordinator.countUnderReplicated(map, nowMs)
     if (map.replicaCount === PLACED_BY_FILE) return respond(missingCount)
     if (!replicas.system.isMapChanging)
-      for (const command of this.#coordinator.replacements.replaceAbsent(map, newMember, nowMs))
-        replicas.system.proposeMap(command)
+      for (const command of replaceAbsent(this.#coordinator, map, newMember, nowMs)) replicas.system.proposeMap(command)
     if (missingCount > 0) return respond(missingCount)
     this.#afterPoll(map, `join ${newMember}`, (current, unconfirmed) =>
       respond(this.#coordinator.countMissing(current, this.#node.turn.nowMs, unconfirmed))
@@ -116,7 +114,7 @@ export class LivenessChecker {
 
   /** Whether a member may be stopping or stopped, although the cluster map still relies on it to hold replicas. */
   #isUnconfirmed({ id, peer, leaving, leavingProcess, replacedBy }: MapMember, conditions: Conditions): boolean {
-    const { health, turn } = this.#node
+    const { health, options, turn } = this.#node
     if (peer === undefined) return false
     // A member that leaves the cluster as part of its shutdown may stop at any time: the platform kills the process if
     // leaving takes too long.
@@ -124,6 +122,7 @@ export class LivenessChecker {
     if (!health.isPresent(id)) return !leaving && replacedBy === undefined
     const condition = conditions.get(id)
     if (condition !== undefined) return condition.isStopping === true
-    return health.isSuspect(id) || turn.nowMs - (this.#silentSinceMs.get(id) ?? turn.nowMs) < this.#unreachedMs
+    const silentMs = turn.nowMs - (this.#silentSinceMs.get(id) ?? turn.nowMs)
+    return health.isSuspect(id) || silentMs < UNREACHED_PROBES * options.tuning.probeIntervalMs
   }
 }

@@ -1,5 +1,5 @@
 import type { KvErrorDetail, PeerId, Prng } from '../../../base/index.ts'
-import { applyMapCommand, memberByPeer, recordScale } from '../../../core/cluster-map/index.ts'
+import { applyMapCommand, memberByPeer, memberPeers, recordScale } from '../../../core/cluster-map/index.ts'
 import type { ChangeOutcome, ClusterMessage, MapCommand } from '../../../../protocols/cluster/index.ts'
 import type { CallOptions, Requester } from '../../../ports/index.ts'
 import type { Call, RpcDispatcher } from '../../cluster/index.ts'
@@ -7,6 +7,7 @@ import { coordinatorSchedule, PendingCallTable, WAITING_MAX } from '../../cluste
 import type { ControlContext } from '../context.ts'
 import type { CoordinatorService } from '../coordinator/coordinator-service.ts'
 import { logReplaced } from '../coordinator/settings-service.ts'
+import { rejected } from '../coordinator/coordinator-service.ts'
 
 /**
  * If a change is not committed within this many ms, the coordinator forgets the request. The node that sent the request
@@ -144,11 +145,7 @@ export class MapChangeProposer {
     callback: (response: ChangeResult) => void
   ): void {
     if (this.#pending.count >= WAITING_MAX)
-      return callback({
-        kind: 'rejected',
-        code: 'outdated',
-        reason: `${WAITING_MAX} changes of the cluster are waiting already`
-      })
+      return callback(rejected('outdated', `${WAITING_MAX} changes of the cluster are waiting already`))
     const change: Change = { command, requester, sinceMs: nowMs, isSent: false }
     this.#pending.open(
       {
@@ -221,32 +218,23 @@ export class MapChangeProposer {
     if (!isSent || map === undefined) return { kind: 'invalidated', detail }
     const endsAccess = ['add-token', 'revoke-token', 'revoke-node'].includes(command.kind)
     if (endsAccess && applyMapCommand(map, command).outcome === 'unchanged') return { kind: 'done' }
-    return {
-      kind: 'invalidated',
-      detail: {
-        code: 'change_unknown',
-        reason: "the client's permissions were invalidated while the change was in progress"
-      }
-    }
+    const reason = "the client's permissions were invalidated while the change was in progress"
+    return { kind: 'invalidated', detail: { code: 'change_unknown', reason } }
   }
 
   #sendToVoters(id: number, change: Change): void {
-    const { cluster } = this.#node
-    const revokedEpoch = cluster.map?.revokedEpoch
+    const { command } = change
+    const { map } = this.#node.cluster
+    const revokedEpoch = map?.revokedEpoch
     const message = {
-      kind: 'change-request' as const,
+      kind: 'change-request',
       id,
-      command: change.command,
-      ...(revokedEpoch === undefined ? {} : { revokedEpoch })
-    }
+      command,
+      ...(revokedEpoch !== undefined && { revokedEpoch })
+    } as const
     // A recovery is sent to all members, because the map's Raft group may have no voter left.
     const isSent =
-      change.command.kind === 'recover'
-        ? this.#calls.send(
-            (cluster.map?.members ?? []).flatMap(({ peer }) => peer ?? []),
-            message
-          )
-        : this.#calls.sendToVoters(message)
+      command.kind === 'recover' ? this.#calls.send(memberPeers(map), message) : this.#calls.sendToVoters(message)
     if (isSent) change.isSent = true
   }
 
@@ -255,57 +243,43 @@ export class MapChangeProposer {
    * not known yet.
    */
   #consider(peer: PeerId | undefined, id: number, command: MapCommand, nowMs: number): ChangeOutcome | undefined {
-    const map = this.#node.replicas.system.coordinatorMap
+    const { options, log } = this.#node
+    const { system } = this.#node.replicas
+    const map = system.coordinatorMap
     if (map === undefined) {
-      const error = command.kind === 'recover' ? this.#service.recoverMap(command, nowMs) : undefined
+      const error = command.kind === 'recover' ? this.#service.recovery.recoverMap(command, nowMs) : undefined
       return peer === undefined && error !== undefined
-        ? { kind: 'rejected', code: 'placement_impossible', reason: error }
+        ? rejected('placement_impossible', error)
         : { kind: 'not-coordinator' }
     }
     if (this.#proposed.some((each) => each.peer === peer && each.id === id)) return undefined
     const isAdmissionByMember =
       command.kind === 'admit' && (peer === undefined || memberByPeer(map, peer) !== undefined)
-    const isOwnZone = command.kind === 'zone' && command.peer === (peer ?? this.#node.options.peer)
+    const isOwnZone = command.kind === 'zone' && command.peer === (peer ?? options.peer)
     if (!isAdmissionByMember && !isOwnZone && !REQUESTABLE.includes(command.kind))
-      return { kind: 'rejected', code: 'outdated', reason: `clients may not request "${command.kind}"` }
+      return rejected('outdated', `clients may not request "${command.kind}"`)
     // A new coordinator may not have applied the last changes of its predecessor yet. Its outdated map could then show
     // that the requested change is already made, or is impossible.
-    if (
-      command.kind === 'recover' ? this.#node.replicas.system.isMapChanging : this.#node.replicas.system.isMapOutdated
-    )
-      return undefined
+    if (command.kind === 'recover' ? system.isMapChanging : system.isMapOutdated) return undefined
     if (this.#service.isUndecided(map, command, nowMs)) return undefined
     const complete = this.#service.complete(map, command, nowMs)
     if (complete.kind === 'rejected') return complete
     const { outcome } = applyMapCommand(map, complete)
-    if (typeof outcome === 'object') return { kind: 'rejected', code: outcome.rejected, reason: outcome.reason }
+    if (typeof outcome === 'object') return rejected(outcome.rejected, outcome.reason)
     const objection = outcome === 'changed' ? this.#service.validate(map, complete) : undefined
-    if (objection !== undefined) return { kind: 'rejected', code: 'placement_impossible', reason: objection }
+    if (objection !== undefined) return rejected('placement_impossible', objection)
     // A `scale` command is recorded in the map even if the cluster already has that number of partitions. An operator
     // may earlier have requested another number by editing a node's configuration file. If that edit has not taken
     // effect yet, the recorded command overrules it.
-    const requests =
-      command.kind === 'scale'
-        ? recordScale(
-            map,
-            peer === undefined ? this.#node.options.name : memberByPeer(map, peer)?.name,
-            command,
-            complete
-          )
-        : undefined
+    const node = peer === undefined ? options.name : memberByPeer(map, peer)?.name
+    const requests = command.kind === 'scale' ? recordScale(map, node, command, complete) : undefined
     if (outcome === 'unchanged' && requests === undefined) return { kind: 'done' }
-    if (requests !== undefined && this.#node.replicas.system.isMapChanging) return undefined
-    if (this.#proposed.length >= WAITING_MAX || !this.#node.replicas.system.proposeMap(complete, requests))
+    if (requests !== undefined && system.isMapChanging) return undefined
+    if (this.#proposed.length >= WAITING_MAX || !system.proposeMap(complete, requests))
       return { kind: 'not-coordinator' }
-    if (requests !== undefined) logReplaced(this.#node.log, map, requests)
-    this.#proposed.push({
-      peer,
-      id,
-      command: complete,
-      isOnlyRecorded: outcome === 'unchanged',
-      forgetAtMs: nowMs + FORGET_MS,
-      isMade: false
-    })
+    if (requests !== undefined) logReplaced(log, map, requests)
+    const isOnlyRecorded = outcome === 'unchanged'
+    this.#proposed.push({ peer, id, command: complete, isOnlyRecorded, forgetAtMs: nowMs + FORGET_MS, isMade: false })
     this.#pending.expedite(nowMs)
     return undefined
   }
@@ -316,18 +290,12 @@ export class MapChangeProposer {
    */
   #settle(nowMs: number): void {
     const map = this.#node.replicas.system.coordinatorMap
-    this.#proposed = this.#proposed.filter((proposed) => {
-      if (map === undefined || nowMs >= proposed.forgetAtMs) return false
-      if (proposed.isOnlyRecorded && this.#node.replicas.system.isMapChanging) return true
-      const outcome = proposed.isMade ? 'unchanged' : applyMapCommand(map, proposed.command).outcome
+    this.#proposed = this.#proposed.filter(({ peer, id, command, forgetAtMs, isOnlyRecorded, isMade }) => {
+      if (map === undefined || nowMs >= forgetAtMs) return false
+      if (isOnlyRecorded && this.#node.replicas.system.isMapChanging) return true
+      const outcome = isMade ? 'unchanged' : applyMapCommand(map, command).outcome
       if (outcome === 'changed') return true
-      this.#reply(
-        proposed.peer,
-        proposed.id,
-        typeof outcome === 'object'
-          ? { kind: 'rejected', code: outcome.rejected, reason: outcome.reason }
-          : { kind: 'done' }
-      )
+      this.#reply(peer, id, typeof outcome === 'object' ? rejected(outcome.rejected, outcome.reason) : { kind: 'done' })
       return false
     })
   }

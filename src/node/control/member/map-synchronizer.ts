@@ -1,5 +1,4 @@
 import { Prng, toEpoch } from '../../../base/index.ts'
-import type { MemberId } from '../../../base/index.ts'
 import { BroadcastRpc, createIdGenerator } from '../../cluster/index.ts'
 import type { RpcDispatcher } from '../../cluster/index.ts'
 import type { ControlContext } from '../context.ts'
@@ -55,7 +54,11 @@ export class MapSynchronizer {
     const awaited = new Set(members.filter((member) => member !== selfMember))
     const neededCount = scope === 'quorum' ? (members.length >> 1) + 1 : members.length
     let count = members.length - awaited.size
-    if (scope === 'members') for (const member of awaited) this.#pushLastChange(member)
+    // Send the latest change ahead, so that the members can confirm the new epoch without waiting for a retry.
+    for (const member of scope === 'members' ? awaited : []) {
+      const peer = cluster.peerOf(member)
+      if (peer !== undefined && cluster.isAccepted(peer)) cluster.compare(peer, toEpoch(epoch - 1))
+    }
     this.#rpc.request(
       {
         deadlineMs: turn.nowMs + ROUND_MS_MAX,
@@ -77,12 +80,5 @@ export class MapSynchronizer {
       },
       turn.nowMs
     )
-  }
-
-  /** Sends a member the latest cluster map change, so that it can confirm the new epoch without waiting for a retry. */
-  #pushLastChange(member: MemberId): void {
-    const { cluster } = this.#node
-    const peer = cluster.peerOf(member)
-    if (peer !== undefined && cluster.isAccepted(peer)) cluster.compare(peer, toEpoch(cluster.epoch - 1))
   }
 }

@@ -1,11 +1,12 @@
 import { describeCause } from '../../../base/index.ts'
 import type { KvErrorDetail } from '../../../base/index.ts'
-import type { ClusterMap, MapCommand } from '../../../../protocols/cluster/index.ts'
+import type { ClusterMap, MapCommand, MapPartition } from '../../../../protocols/cluster/index.ts'
 import type { CallOptions, ChangeCallback, Turn } from '../../../ports/index.ts'
 import type { Cluster, MapWatchRegistry } from '../../cluster/index.ts'
 import type { Gateway } from '../../store/index.ts'
 import { inParallel } from '../../store/index.ts'
 import type { CoordinatorClient } from './coordinator-client.ts'
+import { NO_CLUSTER } from './coordinator-client.ts'
 
 /** How many partitions at a time commit the log entry that confirms the revocation of a token or node. */
 const CONFIRMING_COUNT_MAX = 64
@@ -42,7 +43,7 @@ export function changeAndAwaitMap<Command extends MapCommand>(
 ): void {
   const { cluster, client, watches, turn } = parts
   const { map } = cluster
-  if (map === undefined) return callback({ code: 'not_ready', reason: 'it belongs to no cluster yet' })
+  if (map === undefined) return callback(NO_CLUSTER)
   const deadlineMs = turn.nowMs + options.timeoutMs
   const command = change.commandFor(map)
   if ('code' in command) return callback(command)
@@ -52,12 +53,8 @@ export function changeAndAwaitMap<Command extends MapCommand>(
       return change.needsConfirmation ? confirmRevocations(parts, own, deadlineMs, callback) : callback(undefined)
     watches.watch(own.epoch, deadlineMs - turn.nowMs, turn.nowMs, () => {
       if (cluster.map?.epoch !== own.epoch) respondWhenSeen()
-      else
-        callback(
-          change.needsConfirmation
-            ? { code: 'revocation_unconfirmed', reason: 'this node has not got the new map in time' }
-            : undefined
-        )
+      else if (!change.needsConfirmation) callback(undefined)
+      else callback({ code: 'revocation_unconfirmed', reason: 'this node has not got the new map in time' })
     })
   }
   client.change(command, options, turn.nowMs, (failure) => {
@@ -78,37 +75,14 @@ function confirmRevocations(
   deadlineMs: number,
   callback: ChangeCallback
 ): void {
-  inParallel(
-    [...map.partitions.entries()],
-    CONFIRMING_COUNT_MAX,
-    (
-      [
-        position,
-        {
-          range: { first: bucket }
-        }
-      ],
-      done
-    ) => {
-      gateway.command(
-        bucket,
-        { op: 'time', bucket },
-        { timeoutMs: Math.max(1, Math.ceil(deadlineMs - turn.nowMs)) },
-        (logged) => {
-          done(
-            logged.kind === 'failed'
-              ? {
-                  code: 'revocation_unconfirmed',
-                  reason: `partition ${position} has not confirmed it (${describeCause(logged.detail)})`
-                }
-              : undefined
-          )
-        },
-        turn.nowMs
-      )
-    },
-    ([failure]) => {
-      callback(failure)
+  const confirm = ([position, { range }]: [number, MapPartition], done: ChangeCallback): void => {
+    const timeoutMs = Math.max(1, Math.ceil(deadlineMs - turn.nowMs))
+    const onLogged: Parameters<Gateway['command']>[3] = (logged) => {
+      if (logged.kind !== 'failed') return done(undefined)
+      const reason = `partition ${position} has not confirmed it (${describeCause(logged.detail)})`
+      done({ code: 'revocation_unconfirmed', reason })
     }
-  )
+    gateway.command(range.first, { op: 'time', bucket: range.first }, { timeoutMs }, onLogged, turn.nowMs)
+  }
+  inParallel([...map.partitions.entries()], CONFIRMING_COUNT_MAX, confirm, ([failure]) => callback(failure))
 }

@@ -1,6 +1,6 @@
 import type { KvErrorDetail } from '../../../base/index.ts'
 import { isTokenName, validateToken } from '../../../../protocols/cluster/index.ts'
-import type { ClusterMap, MapCommand, MapToken } from '../../../../protocols/cluster/index.ts'
+import type { ClusterMap, MapCommand } from '../../../../protocols/cluster/index.ts'
 import type { CallOptions, ChangeCallback, TokenChange } from '../../../ports/index.ts'
 import { WAITING_MAX } from '../../cluster/index.ts'
 import { inParallel } from '../../store/index.ts'
@@ -12,6 +12,9 @@ import type { SeenChangeParts } from './seen-changes.ts'
  * coordinator decides whether the token exists.
  */
 const NO_HASH = '0'.repeat(64)
+
+type SingleChange = Exclude<TokenChange, { readonly kind: 'restore' }>
+type TokenCommand = MapCommand & { readonly kind: 'add-token' | 'revoke-token' }
 
 /** Adds or revokes a token (`NodeApi.changeTokens`). */
 export function changeTokens(
@@ -31,12 +34,11 @@ export function changeTokens(
     )
   const isUnknown =
     change.kind === 'revoke' && parts.cluster.map?.tokens?.some(({ name }) => name === change.name) !== true
-  changeAndAwaitMap<MapCommand & { readonly kind: 'add-token' | 'revoke-token' }>(
+  changeAndAwaitMap<TokenCommand>(
     parts,
     {
       needsConfirmation: change.kind === 'revoke',
-      commandFor: (map) =>
-        change.kind === 'add' ? buildAddition(map, change.token) : buildRevocation(map, change.name),
+      commandFor: (map) => buildCommand(map, change),
       isSeen: ({ tokens = [] }, command) =>
         command.kind === 'add-token'
           ? tokens.some(({ hash }) => hash === command.token.hash)
@@ -55,21 +57,13 @@ export function changeTokens(
   )
 }
 
-function buildAddition(
-  { epoch }: ClusterMap,
-  token: MapToken
-): (MapCommand & { readonly kind: 'add-token' }) | KvErrorDetail {
-  const error = validateToken(token)
-  return error === undefined
-    ? { kind: 'add-token', token, epoch }
-    : { code: 'bad_request', field: error[0], reason: error[1] }
-}
-
-function buildRevocation(
-  { tokens = [] }: ClusterMap,
-  name: string
-): (MapCommand & { readonly kind: 'revoke-token' }) | KvErrorDetail {
-  return isTokenName(name)
-    ? { kind: 'revoke-token', name, hash: tokens.find((each) => each.name === name)?.hash ?? NO_HASH }
-    : { code: 'token_unknown' }
+function buildCommand({ epoch, tokens = [] }: ClusterMap, change: SingleChange): TokenCommand | KvErrorDetail {
+  if (change.kind === 'add') {
+    const error = validateToken(change.token)
+    if (error !== undefined) return { code: 'bad_request', field: error[0], reason: error[1] }
+    return { kind: 'add-token', token: change.token, epoch }
+  }
+  const { name } = change
+  if (!isTokenName(name)) return { code: 'token_unknown' }
+  return { kind: 'revoke-token', name, hash: tokens.find((each) => each.name === name)?.hash ?? NO_HASH }
 }
