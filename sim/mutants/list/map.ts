@@ -34,8 +34,8 @@ export const mapMutants: readonly Mutant[] = [
     about: 'A node does not store that it has left its cluster.',
     breaks: 'a node that has left does not join again by a restart',
     file: 'src/node/cluster/cluster.ts',
-    find: 'if (!isRevoked(map, this.#options.peer))',
-    replace: 'if (isRevoked(map, this.#options.peer))',
+    find: 'if (!isRevoked(map, this.#node.options.peer))',
+    replace: 'if (isRevoked(map, this.#node.options.peer))',
     scenario: 'leave-beside-a-broken-link',
     seedsMax: 5
   }

@@ -1,6 +1,7 @@
 import type { PeerId } from '../../base/index.ts'
 import type { Timer } from '../timers.ts'
 import type { ClusterContext } from './context.ts'
+import { memberPeers } from '../../core/cluster-map/index.ts'
 
 /** Milliseconds between two requests to be admitted. */
 const REQUEST_EVERY_MS = 1000
@@ -37,30 +38,19 @@ export class AdmissionRequester {
     return this.#node.cluster.map !== undefined && this.#node.cluster.selfMember === undefined && !this.hasLeft
   }
 
-  /**
-   * The peers to request admission from: the voters of the system partition. Only that partition's Raft leader, which
-   * is called the coordinator, can admit this node. The list is empty if this node needs no admission.
-   */
+  /** The voters of the system partition, whose master can admit this node. Empty if it needs no admission. */
   admitters(): PeerId[] {
-    const { map } = this.#node.cluster
-    return map === undefined || !this.isNeeded
-      ? []
-      : map.systemVoters.flatMap((voter) => this.#node.cluster.peerOf(voter) ?? [])
+    const { cluster } = this.#node
+    return this.isNeeded ? cluster.map!.systemVoters.flatMap((voter) => cluster.peerOf(voter) ?? []) : []
   }
 
-  /**
-   * Starts requesting membership in the cluster. Called when this node gets its first cluster map, which might not list
-   * the node yet.
-   */
+  /** Called when this node gets its first cluster map, which might not list the node yet. */
   begin(nowMs: number): void {
     this.#timer.start(nowMs)
     this.#voterSeenMs = nowMs
   }
 
-  /**
-   * Makes this node repeat its request to join the cluster soon. Called when a peer has connected that might be the
-   * coordinator, which admits new members.
-   */
+  /** Called when a peer has connected (`REQUEST_SOON_MS`). */
   requestSoon(nowMs: number): void {
     this.#timer.startBy(nowMs + REQUEST_SOON_MS)
   }
@@ -71,8 +61,7 @@ export class AdmissionRequester {
     const voters = this.admitters()
     if (voters.some((voter) => cluster.isAccepted(voter))) this.#voterSeenMs = nowMs
     const isVoterless = this.isNeeded && nowMs - this.#voterSeenMs >= VOTERLESS_MS
-    const members = isVoterless ? cluster.map?.members.flatMap(({ peer }) => peer ?? []) : undefined
-    for (const peer of members ?? voters)
+    for (const peer of isVoterless ? memberPeers(cluster.map) : voters)
       if (cluster.isAccepted(peer)) outbox.cluster(peer, { kind: 'admit-request', name: options.name })
   }
 }

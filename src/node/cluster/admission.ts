@@ -64,3 +64,11 @@ export function decideAdmission(
   if (typeof outcome === 'object') return { kind: 'reject', code: outcome.rejected, reason: outcome.reason }
   return outcome === 'changed' ? { kind: 'propose', command } : { kind: 'nothing' }
 }
+
+/** Passes a new node's request to become a member to the coordinator, which decides on it. */
+export interface AdmissionHandler {
+  /** Called on the coordinator: decides whether a peer that requests admission becomes a member. */
+  decideAdmission(map: ClusterMap, joining: JoinRequest): Admission
+  /** Used when the peer's earlier requests had no effect, so that it probably cannot reach the coordinator itself. */
+  forwardAdmission(joining: JoinRequest): void
+}

@@ -1,7 +1,7 @@
 import { withPeer } from '../../base/index.ts'
 import type { PeerId } from '../../base/index.ts'
 import { zonesOf } from '../../core/cluster-map/index.ts'
-import type { BootstrapPeer, ExpectingInput, OwnStatus } from '../../core/cluster-map/index.ts'
+import type { ExpectingInput, OwnStatus } from '../../core/cluster-map/index.ts'
 import { BOOTSTRAP_NEIGHBOUR_COUNT_MAX } from '../../../protocols/cluster/index.ts'
 import type { BootstrapNeighbour, BootstrapStatus } from '../../../protocols/cluster/index.ts'
 import { clusterVersionAllowedBy, type HandshakeManager } from './connections/handshake-manager.ts'
@@ -28,18 +28,12 @@ const MEMBER_REMEMBERED_MS = 10_000
 export class BootstrapPeers {
   readonly #node: ClusterContext
   readonly #handshakes: HandshakeManager
-  /**
-   * For each connected peer that is also waiting to bootstrap a cluster: when this node last heard from it, and its
-   * last status, if one has arrived.
-   */
+  /** For each bootstrap peer: when this node last heard from it, and its last status, if one has arrived. */
   readonly #heard = new Map<PeerId, { readonly atMs: number; readonly status: BootstrapStatus | undefined }>()
-  /**
-   * The nodes that this node's peers have named while bootstrapping the cluster: when each was first named, and when it
-   * was last dialled.
-   */
+  /** The neighbours (`NEIGHBOUR_MS`): when each was first named, and when it was last dialled. */
   #neighbours = new Map<PeerId, { readonly sinceMs: number; dialledMs: number }>()
   #member: { readonly blocker: string; readonly atMs: number } | undefined
-  #inputs: ExpectingInput[] = []
+  readonly #inputs: ExpectingInput[] = []
 
   constructor(node: ClusterContext, handshakes: HandshakeManager) {
     this.#node = node
@@ -61,24 +55,15 @@ export class BootstrapPeers {
   recordStatus(peer: PeerId, hello: Hello, status: BootstrapStatus, nowMs: number): void {
     if (hello.expected === undefined || hello.clusterId !== undefined) return
     this.#heard.set(peer, { atMs: nowMs, status })
-    const bootstrapPeer: BootstrapPeer = {
-      peer,
-      name: hello.name,
-      zones: zonesOf(hello),
-      clusterVersion: clusterVersionAllowedBy(hello),
-      status
-    }
-    this.#inputs.push({ kind: 'status', bootstrapPeer })
+    const node = { peer, name: hello.name, zones: zonesOf(hello), clusterVersion: clusterVersionAllowedBy(hello) }
+    this.#inputs.push({ kind: 'status', bootstrapPeer: { ...node, status } })
   }
 
   forget(peer: PeerId): void {
     if (this.#heard.delete(peer)) this.#inputs.push({ kind: 'absence', peer })
   }
 
-  /**
-   * Builds the bootstrap status message: `status`, plus the other bootstrapping nodes that the receiver should connect
-   * to.
-   */
+  /** Builds the status message: `status`, plus the bootstrap peers that the receiver should connect to. */
   message(status: OwnStatus): BootstrapStatus {
     const neighbours = this.peers
       .sort()
@@ -100,8 +85,7 @@ export class BootstrapPeers {
     }
     this.#dialNeighbours(nowMs)
     const blocker = this.#findBlocker(nowMs)
-    const news = this.#inputs
-    this.#inputs = []
+    const news = this.#inputs.splice(0)
     return blocker === '' ? [...news, { kind: 'blocker', blocker }] : [{ kind: 'blocker', blocker }, ...news]
   }
 

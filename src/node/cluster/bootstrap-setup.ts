@@ -61,16 +61,11 @@ export function createBootstrapSetup(options: NodeOptions): BootstrapSetup {
       const role: BootstrapRole = options.join.length > 0 ? 'joiner' : names[0] === name ? 'first-listed' : 'named'
       const positionOf = (member: NodeName): number => names.indexOf(member)
       const initial = initialPartitions(origin, names.length)
-      const replicaSets =
-        origin.groups === undefined
-          ? undefined
-          : placeGroups(
-              initial.partitionCount,
-              origin.groups.map(({ master, slaves }) => ({
-                master: positionOf(master),
-                slaves: slaves.map(positionOf)
-              }))
-            )
+      const groups = origin.groups?.map(({ master, slaves }) => ({
+        master: positionOf(master),
+        slaves: slaves.map(positionOf)
+      }))
+      const replicaSets = groups && placeGroups(initial.partitionCount, groups)
       const { configuration, replicas: replicaCount } = origin
       return { ...own, role, names, configuration, ...initial, replicaSets, replicaCount }
     }

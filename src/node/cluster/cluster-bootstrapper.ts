@@ -15,12 +15,8 @@ const STATUS_EVERY_MS = 500
 
 /** The callbacks through which `ClusterBootstrapper` reports to its owner. `Cluster` implements them. */
 export interface BootstrapperOwner {
-  /**
-   * This node has created a cluster map, or adopted one from a peer. From now on, it belongs to the cluster that the
-   * map describes.
-   */
+  /** This node has created a map, or adopted one from a peer, and belongs to that map's cluster from now on. */
   joinCluster(map: ClusterMap): void
-  /** This node rejects a peer. */
   onPeerRejected(peer: PeerId, code: RejectionCode, reason: string): void
 }
 
@@ -58,11 +54,8 @@ export class ClusterBootstrapper {
     this.#bootstrapPeers = new BootstrapPeers(node, handshakes)
     this.#setup = setup
     this.#promiseBatch = node.commit.durable
-    const { state, effects } = startBootstrap(
-      setup,
-      { record: boot.bootstrap, clusterId: boot.node.clusterId },
-      turn.nowMs
-    )
+    const stored = { record: boot.bootstrap, clusterId: boot.node.clusterId }
+    const { state, effects } = startBootstrap(setup, stored, turn.nowMs)
     this.#state = state
     this.#firstEffects = effects
     node.timers.poll((nowMs) => this.gathering?.take(nowMs).forEach((input) => this.step(input, nowMs)))
@@ -146,13 +139,11 @@ export class ClusterBootstrapper {
         case 'bootstrap':
         case 'adopt':
           if (effect.kind === 'bootstrap') {
-            const { clusterId, members } = effect.map
-            commit.afterUrgentFlush(() => {
-              log.info('this node has bootstrapped a cluster', {
-                clusterId,
-                members: members.map(({ name }) => name).join(' ')
-              })
-            })
+            const fields = {
+              clusterId: effect.map.clusterId,
+              members: effect.map.members.map(({ name }) => name).join(' ')
+            }
+            commit.afterUrgentFlush(() => log.info('this node has bootstrapped a cluster', fields))
           }
           this.#cluster.joinCluster(effect.map)
           this.#promiseBatch = commit.gathering
@@ -163,14 +154,10 @@ export class ClusterBootstrapper {
         case 'send':
           if (effect.message.kind === 'reject')
             this.#cluster.onPeerRejected(effect.peer, effect.message.code, effect.message.reason)
-          commit.afterBatch(this.#promiseBatch, () => {
-            outbox.cluster(effect.peer, effect.message)
-          })
+          commit.afterBatch(this.#promiseBatch, () => outbox.cluster(effect.peer, effect.message))
           break
         case 'offer-map':
-          commit.afterBatch(this.#promiseBatch, () => {
-            this.#exchange.offer(effect.peer, undefined)
-          })
+          commit.afterBatch(this.#promiseBatch, () => this.#exchange.offer(effect.peer, undefined))
           break
         case 'wake':
           this.#timer.startBy(effect.atMs)

@@ -5,6 +5,7 @@ import { DEADLINE_MS, TIME_MS_MAX } from '../../../protocols/kv/index.ts'
 import type { ClockReading } from '../../../protocols/membership/index.ts'
 import type { NodeOptions, TimeEstimate, TimeReport, WallClock } from '../../ports/index.ts'
 import type { Timers } from '../timers.ts'
+import { memberPeers } from '../../core/cluster-map/index.ts'
 
 /**
  * Two clocks count as agreeing if they differ by at most this many ms. With few samples, one wrong clock can shift the
@@ -142,7 +143,6 @@ export class ClusterTime implements TimeEstimate {
     return this.#clock.testTimeMs
   }
 
-  /** The number of peers for which a clock reading is stored. */
   get readingCount(): number {
     return this.#readings.size
   }
@@ -174,20 +174,12 @@ export class ClusterTime implements TimeEstimate {
     return nowMs < 0 ? {} : { requestedMs: Math.floor(nowMs) }
   }
 
-  /**
-   * Returns this node's clock reading, to be added to its response to a handshake or a ping. Returns `{}` if the peer
-   * has not requested a reading (`requestedMs` is undefined).
-   */
+  /** The field to add to the response to a handshake or ping: this node's clock reading, if the peer requested it. */
   createClockResponse(requestedMs: number | undefined, nowMs: number): { readonly clock?: ClockReading } {
     if (requestedMs === undefined) return {}
     const estimateMs = this.timeMs(nowMs)
-    return {
-      clock: {
-        requestedMs,
-        clockMs: clamp(nowMs + this.#ownOffsetMs),
-        ...(this.#source === 'median' && estimateMs > 0 ? { estimateMs } : {})
-      }
-    }
+    const clock = { requestedMs, clockMs: clamp(nowMs + this.#ownOffsetMs) }
+    return { clock: this.#source === 'median' && estimateMs > 0 ? { ...clock, estimateMs } : clock }
   }
 
   /** Records the clock reading in a response from a connected peer of this cluster. */
@@ -200,10 +192,8 @@ export class ClusterTime implements TimeEstimate {
       expectedMs >= timeMs - nowMs && expectedMs <= timeMs + 1 - requestedMs
         ? expectedMs
         : timeMs + 0.5 - (requestedMs + nowMs) / 2
-    this.#readings.set(peer, {
-      offsetMs: offsetOf(clockMs, this.#readings.get(peer)?.offsetMs ?? this.#ownOffsetMs),
-      atMs: nowMs
-    })
+    const offsetMs = offsetOf(clockMs, this.#readings.get(peer)?.offsetMs ?? this.#ownOffsetMs)
+    this.#readings.set(peer, { offsetMs, atMs: nowMs })
     if (this.#absentMs.has(peer)) this.#absentMs.set(peer, 0)
     this.#update()
     // If this node has too few clock samples for its own time estimate, adopt the estimate in the member's response.
@@ -219,15 +209,11 @@ export class ClusterTime implements TimeEstimate {
   }
 
   onMapChanged(map: ClusterMap): void {
-    this.#members = new Set(map.members.flatMap(({ peer }) => peer ?? []))
+    this.#members = new Set(memberPeers(map))
     this.#voter = map.members.find(({ id }) => id === map.systemVoters[0])?.peer
-    this.#absentMs = new Map(
-      map.members.flatMap(({ id, peer }) =>
-        peer === undefined || peer === this.#options.peer || map.systemVoters.includes(id)
-          ? []
-          : [[peer, this.#absentMs.get(peer) ?? 0]]
-      )
-    )
+    const others = map.members.filter(({ id, peer }) => peer !== this.#options.peer && !map.systemVoters.includes(id))
+    const peers = others.flatMap(({ peer }) => peer ?? [])
+    this.#absentMs = new Map(peers.map((peer) => [peer, this.#absentMs.get(peer) ?? 0]))
     this.#update()
   }
 

@@ -90,10 +90,6 @@ export class ClusterVersionTracker {
     return { current, known: this.known, heldBackBy, advice: isLow ? this.#explainLowVersion(heldBackBy) : undefined }
   }
 
-  /**
-   * Text for operators and clients: which members prevent the upgrade to the next cluster version, and what to do about
-   * them.
-   */
   #explainLowVersion(holders: readonly ClusterVersionHolder[]): string {
     const say = (reason: ClusterVersionHolder['reason'], one: string, many: string): string[] => {
       const names = holders.flatMap((holder) => (holder.reason === reason ? holder.name : []))

@@ -11,19 +11,17 @@ import {
 import type { BootstrapSetup } from '../../core/cluster-map/index.ts'
 import { encodeClusterFrame, validateClusterMap } from '../../../protocols/cluster/index.ts'
 import type { ClusterMap, ClusterMessage, MapCommand, RejectionCode } from '../../../protocols/cluster/index.ts'
-import type { NodeOptions } from '../../ports/index.ts'
 import type { HandshakeOwner, SelfIntroduction } from './connections/handshake-manager.ts'
 import type { Hello } from './connections/link.ts'
 import type { ClusterView } from './cluster-view.ts'
 import type { ClusterContext } from './context.ts'
 import type { ReplicaSet } from '../partitions/index.ts'
-import { admit } from './admitter.ts'
-import type { AdmissionHandler } from './admitter.ts'
+import type { AdmissionHandler } from './admission.ts'
 import type { ClusterTime } from './cluster-time.ts'
 import { PeerAuthorizer } from './peer-authorizer.ts'
 import { ClusterBootstrapper, type BootstrapperOwner } from './cluster-bootstrapper.ts'
 import { createBootstrapSetup } from './bootstrap-setup.ts'
-import { HandshakeManager, clusterVersionAllowedBy } from './connections/handshake-manager.ts'
+import { clusterVersionAllowedBy, clusterVersionKnownBy, HandshakeManager } from './connections/handshake-manager.ts'
 import { DiskIdentity } from './disk-identity.ts'
 import { ClusterVersionTracker } from './cluster-version-tracker.ts'
 import { LocalMapStore } from './local-map-store.ts'
@@ -76,7 +74,6 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
   readonly #replicas: ReplicaSet
   readonly #time: ClusterTime
   readonly #admissions: AdmissionHandler
-  readonly #options: NodeOptions
   readonly #setup: BootstrapSetup
   readonly record: OwnNodeRecord
   readonly identity: DiskIdentity
@@ -106,7 +103,6 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     this.#replicas = replicas
     this.#time = time
     this.#admissions = admissions
-    this.#options = options
     this.#clusterId = boot.node.clusterId
     this.#setup = createBootstrapSetup(options)
     this.notices = new ConnectionDiagnostics(log, options.origin, turn.nowMs)
@@ -114,9 +110,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     this.localPeers = new LocalPeers(node)
     this.entry = new PeerAuthorizer(node, this.localPeers, (peer) => this.#trusts(peer), options.invite)
     this.admission = new AdmissionRequester(node)
-    this.mapStore = new LocalMapStore(commit, (map) => {
-      this.#onMapStored(map)
-    })
+    this.mapStore = new LocalMapStore(commit, (map) => this.#onMapStored(map))
     if (boot.node.clusterId !== undefined && boot.map !== undefined) this.mapStore.begin(boot.map)
     timers.every('reauthorize peers', REAUTHORIZE_EVERY_MS, (nowMs) => {
       if (this.entry.isRestricted(this.map)) this.handshakes.reauthorizePeers(nowMs)
@@ -139,7 +133,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
   /** Starts bootstrapping a cluster or requesting admission, depending on the disk and the configuration. */
   begin(nowMs: number): void {
     this.bootstrapper.begin(nowMs)
-    if (this.entry.isRevoked(this.#options.peer)) this.#node.turn.fatal(REVOKED_TEXT)
+    if (this.entry.isRevoked(this.#node.options.peer)) this.#node.turn.fatal(REVOKED_TEXT)
     else if (this.map !== undefined) {
       this.#node.events.mapStored(this.map)
       this.admission.begin(nowMs)
@@ -158,10 +152,6 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     return this.map?.partitions.length === 1
   }
 
-  /**
-   * Whether this node's cluster map may be outdated: a peer that the map does not list has recently claimed to have a
-   * newer one, while most of the map's voters were absent (`map-trust.ts`).
-   */
   get mayLackNewerMap(): boolean {
     return this.#trust.hasDoubted(this.#node.turn.nowMs)
   }
@@ -171,7 +161,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
   }
 
   get selfMember(): MemberId | undefined {
-    return this.memberOf(this.#options.peer)
+    return this.memberOf(this.#node.options.peer)
   }
 
   memberOf(peer: PeerId): MemberId | undefined {
@@ -192,7 +182,6 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     return this.identity.isRecognised(this.#node.turn.nowMs)
   }
 
-  /** Whether this node's own map lists the peer. */
   isMember(peer: PeerId): boolean {
     return this.memberOf(peer) !== undefined
   }
@@ -217,7 +206,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
       epoch: this.epoch,
       durableBatch: this.identity.announcedBatch,
       lineage: this.identity.lineage,
-      ...zonesOf(this.#options)
+      ...zonesOf(this.#node.options)
     }
   }
 
@@ -348,14 +337,11 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
           this.exchange.offer(from, isAccepted ? message.epoch : undefined, message.changesOnly)
         return
       case 'map':
-        if (
-          clusterVersionOf(message.map) > this.clusterVersions.known ||
-          (this.#clusterId === undefined && !this.entry.mayAdopt(from, message.map))
-        )
-          return
-        if (this.#clusterId === undefined)
-          this.bootstrapper.step({ kind: 'map', peer: from, name, map: message.map }, this.#node.turn.nowMs)
-        else if (isAccepted && this.#trusts(from) && validateClusterMap(message.map) === undefined)
+        if (clusterVersionOf(message.map) > this.clusterVersions.known) return
+        if (this.#clusterId === undefined) {
+          if (this.entry.mayAdopt(from, message.map))
+            this.bootstrapper.step({ kind: 'map', peer: from, name, map: message.map }, this.#node.turn.nowMs)
+        } else if (isAccepted && this.#trusts(from) && validateClusterMap(message.map) === undefined)
           this.takeMap(message.map, undefined)
         return
       case 'map-changes':
@@ -365,11 +351,32 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
         }
         return
       case 'admit-request':
-        if (isAccepted) admit(this, this.#admissions, this.#replicas.system, from, message.name, nowMs)
+        if (isAccepted) this.#admit(from, hello, message.name, nowMs)
         return
       default:
         if (isAccepted) this.#node.events.onCall(from, message)
     }
+  }
+
+  /** Only the coordinator decides on an admission. Other nodes forward the request if the peer has waited too long. */
+  #admit(peer: PeerId, hello: Hello, name: NodeName, nowMs: number): void {
+    const { system } = this.#replicas
+    const map = system.coordinatorMap
+    const isMember = this.isMember(peer)
+    // Reject a joining peer whose software release is too old. Compare with `required`, not with the cluster version in
+    // the map, because a command that raises the version may be in the log but not applied yet.
+    const { required } = this.clusterVersions
+    if (!isMember && clusterVersionKnownBy(hello) < required) return this.handshakes.rejectOlder(required, nowMs, peer)
+    const invite = this.entry.inviteOf(peer, hello) // the map decides if the invite is still unused
+    const joining = { name, peer, ...zonesOf(hello), ...(invite === undefined ? {} : { invite }) }
+    if (map === undefined) {
+      if (!isMember && this.handshakes.isAdmissionOverdue(peer, nowMs)) this.#admissions.forwardAdmission(joining)
+      return
+    }
+    if (memberByPeer(map, peer) !== undefined) return this.exchange.offer(peer, hello.epoch)
+    const admission = this.#admissions.decideAdmission(map, joining)
+    if (admission.kind === 'reject') this.handshakes.reject(peer, admission.code, admission.reason)
+    else if (admission.kind === 'propose') system.proposeMap(admission.command)
   }
 
   onPeerIntroduced(from: PeerId, hello: Hello): void {
@@ -411,7 +418,7 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     const text = `${name} rejected this node: ${reason}`
     if (isFatal)
       this.#node.turn.fatal(
-        code === 'disk_rolled_back' ? describeStaleDisk(text) : describeDuplicateNode(text, this.#options.name)
+        code === 'disk_rolled_back' ? describeStaleDisk(text) : describeDuplicateNode(text, this.#node.options.name)
       )
     else if (!this.admission.hasLeft && this.entry.isFinal(from, code, epoch, reason))
       this.#node.turn.fatal(
@@ -433,13 +440,10 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     this.mapStore.write(map)
   }
 
-  /**
-   * Implements `BootstrapperOwner.joinCluster`: this node joins a cluster permanently. The cluster's id and map become
-   * durable together, and take effect only then.
-   */
+  /** The cluster's id and map become durable together, and take effect only then. */
   joinCluster(map: ClusterMap): void {
     const { commit, log } = this.#node
-    const memberId = memberByPeer(map, this.#options.peer)?.id
+    const memberId = memberByPeer(map, this.#node.options.peer)?.id
     this.record.joinCluster({ clusterId: map.clusterId, memberId })
     this.clusterVersions.promise(clusterVersionOf(map))
     this.mapStore.write(map)
@@ -494,22 +498,18 @@ export class Cluster implements ClusterView, HandshakeOwner, BootstrapperOwner {
     if (memberId === undefined && before !== undefined) {
       this.admission.hasLeft = true
       // A revoked node is stopped by its map (`begin`), with advice of its own.
-      if (!isRevoked(map, this.#options.peer))
+      if (!isRevoked(map, this.#node.options.peer))
         this.record.update({ departure: memberById(old, before)?.leavingProcess === undefined ? 'removed' : 'on_stop' })
       commit.afterUrgentFlush(() => {
-        if (isRevoked(map, this.#options.peer)) this.#node.turn.fatal(REVOKED_TEXT)
+        if (isRevoked(map, this.#node.options.peer)) this.#node.turn.fatal(REVOKED_TEXT)
         else this.#node.events.departed()
       })
     }
     if (map.admission !== old.admission) this.handshakes.reauthorizePeers(this.#node.turn.nowMs)
     const listeners = this.handshakes.membersWithoutReplicas().map(({ peer }) => peer)
-    if (
-      this.#replicas.system.coordinatorMap !== undefined &&
-      this.handshakes.linkCount - listeners.length <= MAP_PUSH_PEERS_MAX
-    ) {
-      for (const peer of [...this.handshakes.accepted(), ...listeners])
-        this.exchange.offer(peer, toEpoch(map.epoch - 1))
-    }
+    const isCoordinator = this.#replicas.system.coordinatorMap !== undefined
+    if (!isCoordinator || this.handshakes.linkCount - listeners.length > MAP_PUSH_PEERS_MAX) return
+    for (const peer of [...this.handshakes.accepted(), ...listeners]) this.exchange.offer(peer, toEpoch(map.epoch - 1))
   }
 
   #onMapStored(map: ClusterMap): void {

@@ -4,9 +4,7 @@ import type { MapMember, RejectionCode } from '../../../protocols/cluster/index.
 import { LAN, WRONG_SECRET } from '../../ports/index.ts'
 import type { AddressSource, NamedPeer, NodeOrigin } from '../../ports/index.ts'
 
-/**
- * The grace period after startup, in ms, during which unreachable nodes are logged at level `info` instead of `warn`.
- */
+/** For this many ms after startup, unreachable nodes are logged at level `info` instead of `warn`. */
 const START_MS = 10_000
 /** How many messages are remembered, so that they are not logged again. */
 const LOGGED_MAX = 1000
@@ -30,13 +28,9 @@ export interface KnownNodes {
  * used the address.
  */
 function nameAt(target: string, known: KnownNodes | undefined): string | undefined {
-  const names = new Set(
-    known
-      ?.members()
-      .flatMap(({ record }) =>
-        target.endsWith(record.peer) || record.multiaddrs.includes(target) ? [record.name] : []
-      )
-  )
+  const records = known?.members().map(({ record }) => record) ?? []
+  const found = records.filter(({ peer, multiaddrs }) => target.endsWith(peer) || multiaddrs.includes(target))
+  const names = new Set(found.map(({ name }) => name))
   return names.size === 1 ? [...names][0] : undefined
 }
 
@@ -81,12 +75,9 @@ export class ConnectionDiagnostics {
     if (this.#ownInviteError !== undefined) return [this.#ownInviteError]
     const unreached = this.#listed.filter(({ name }) => this.#dialFailures.has(name) && !connected.includes(name))
     const named = unreached.find(({ name }) => this.#dialFailures.get(name) === WRONG_SECRET) ?? unreached[0]
-    return [
-      ...(named === undefined
-        ? []
-        : [`${named.name} cannot be reached at ${named.multiaddr}: ${this.#dialFailures.get(named.name)}`]),
-      ...(this.#blocker === undefined ? [] : [this.#blocker])
-    ]
+    const failure =
+      named && `${named.name} cannot be reached at ${named.multiaddr}: ${this.#dialFailures.get(named.name)}`
+    return [failure, this.#blocker].filter((text) => text !== undefined)
   }
 
   /** The addresses that the DNS names and the LAN resolve to, as text for operators. */
@@ -94,10 +85,7 @@ export class ConnectionDiagnostics {
     return [...this.#resolutions.values(), ...(this.#onlyJoins && this.#resolutions.size > 0 ? [ONLY_JOINS] : [])]
   }
 
-  /**
-   * Called when the first lookup of an address source (a DNS name, or mDNS on the LAN) has started. Notes that it has
-   * no result yet.
-   */
+  /** Called when the first lookup of an address source (a DNS name, or mDNS on the LAN) has started. */
   onSourceQueried(source: AddressSource, hasCluster: boolean): void {
     if (this.#onlyJoins && !hasCluster && source === LAN) this.#log.info(ONLY_JOINS)
     this.#resolutions.set(source, source === LAN ? 'mDNS has not responded yet' : `${source} is not resolved yet`)
@@ -177,13 +165,11 @@ export class ConnectionDiagnostics {
     if (hasNoCluster) this.#blocker = `${name ?? peer} was rejected: ${reason}`
     if (!this.#isNew(`reject ${peer} ${code} ${reason}`)) return
     const count = code === 'not_invited' || code === 'version' ? ++this.#nonMemberCount : 0
-    if (count <= NON_MEMBERS_LOGGED_MAX) this.#log.warn('rejected a peer', { name, peer, code, reason })
+    const fields = { name, peer, code, reason }
+    if (count <= NON_MEMBERS_LOGGED_MAX) this.#log.warn('rejected a peer', fields)
     else if (Number.isInteger(Math.log2(count)))
       this.#log.warn('rejected many peers for their invite or version; this is the last one', {
-        name,
-        peer,
-        code,
-        reason,
+        ...fields,
         sinceStart: count
       })
   }

@@ -1,4 +1,4 @@
-import { runningPlan } from '../../core/cluster-map/index.ts'
+import { memberPeers, runningPlan } from '../../core/cluster-map/index.ts'
 import type { ClusterMap } from '../../../protocols/cluster/index.ts'
 import type { ClusterState, GossipMeasurement, Measurements, MemberReport, NodeCounts } from '../../ports/index.ts'
 import type { EarlyFrameBuffer } from './connections/early-frame-buffer.ts'
@@ -46,11 +46,7 @@ export function clusterFigures(parts: Parts): ClusterFigures {
 
 function countRemembered({ cluster, peerManager, mapWatches, time, early, heldFrames }: Parts): NodeCounts {
   const { handshakes } = cluster
-  const peers = new Set([
-    ...peerManager.membership.knownPeers(),
-    ...handshakes.peers,
-    ...(cluster.map?.members.flatMap(({ peer }) => peer ?? []) ?? [])
-  ])
+  const peers = new Set([...peerManager.membership.knownPeers(), ...handshakes.peers, ...memberPeers(cluster.map)])
   return {
     inFlight: {
       mapWatchers: mapWatches.watcherCount,

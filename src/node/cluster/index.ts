@@ -2,7 +2,7 @@
 import type { MemberId, PeerId, Prng } from '../../base/index.ts'
 import type { Environment } from '../environment.ts'
 import type { PartitionParts, ReplicaEvents } from '../partitions/index.ts'
-import type { AdmissionHandler } from './admitter.ts'
+import type { AdmissionHandler } from './admission.ts'
 import { FROM_MEMBERS, RpcDispatcher } from './calls/rpc-dispatcher.ts'
 import type { ClusterTime } from './cluster-time.ts'
 import { Cluster } from './cluster.ts'
@@ -39,7 +39,7 @@ export type { MapWatchRegistry } from './map-watch-registry.ts'
 export { AvailabilityTracker } from './peers/availability-tracker.ts'
 export { absentNames, type MemberHealth } from './peers/member-health.ts'
 export { buildMembershipOptions } from './peers/membership-options.ts'
-export type { PeerHealth } from './peers/peer-health.ts'
+export type { PeerManager as PeerHealth } from './peers/peer-manager.ts'
 export { spareRelays, type RelayedPair } from './peers/relay-manager.ts'
 
 export interface ClusterParts extends Pick<ReplicaEvents, 'sendToMember' | 'isMajorityPresent' | 'replicasMayStart'> {

@@ -4,9 +4,7 @@ import type { HandshakeManager } from './connections/handshake-manager.ts'
 import type { Outbox } from './connections/outbox.ts'
 import type { LocalMapStore, MapEpoch } from './local-map-store.ts'
 
-/**
- * `requestThrottled` queries a peer at most once in this many ms. Keeps a faulty peer from causing an endless loop.
- */
+/** `requestThrottled` queries a peer at most once in this many ms, so a faulty peer causes no endless loop. */
 const REQUEST_INTERVAL_MS_MIN = 100
 /** The maximum number of peers from which this node requests older changes of the cluster map at one time. */
 const OLD_CHANGES_PEERS_MAX = 5
@@ -20,7 +18,6 @@ export class MapExchange {
   readonly #mapStore: LocalMapStore
   readonly #outbox: Outbox
   readonly #handshakes: HandshakeManager
-  /** The time at which `requestThrottled` last requested the cluster map from each peer. */
   readonly #requestedMs = new Map<PeerId, number>()
   /** The position in the list of connected peers from which `requestOldChanges` continues. */
   #nextPeerAt = 0
@@ -31,7 +28,6 @@ export class MapExchange {
     this.#handshakes = handshakes
   }
 
-  /** The number of connected peers to which `requestThrottled` has sent a request for the cluster map. */
   get requestedCount(): number {
     return this.#requestedMs.size
   }

@@ -15,33 +15,22 @@ interface KeptChange {
  * without them.
  */
 export class MapHistory {
-  /** The epoch of the cluster map just before the oldest change in this history. */
-  #since = toEpoch(0)
+  /** The epoch just before the oldest change here, so every later change is known. Only this class sets it. */
+  since = toEpoch(0)
   #changes: KeptChange[] = []
   #sizeBytes = 0
   /** The names of removed members whose removals are still in the history. */
   readonly #removed = new Map<MemberId, NodeName>()
 
-  /** The epoch of the cluster map at which this history starts. Every later change of the map is known. */
-  get since(): Epoch {
-    return this.#since
-  }
-
-  /**
-   * Drops all changes and restarts the history at `epoch`. Used when the changes that led to that epoch are not known.
-   */
+  /** Drops all changes and restarts the history at `epoch`, because the changes that led to it are not known. */
   begin(epoch: Epoch): void {
-    this.#since = epoch
+    this.since = epoch
     this.#changes = []
     this.#sizeBytes = 0
     this.#removed.clear()
   }
 
-  /**
-   * Appends a change of the cluster map to the history, and drops the oldest changes beyond the size limits.
-   * @param command the change that led to the map's next epoch
-   * @param before the map that the change was applied to
-   */
+  /** Appends the change that led from the map `before` to the next, and drops the oldest changes beyond the limits. */
   add(command: MapCommand, before: ClusterMap): void {
     const name = command.kind === 'remove' ? memberById(before, command.member)?.name : undefined
     if (command.kind === 'remove' && name !== undefined) this.#removed.set(command.member, name)
@@ -56,15 +45,12 @@ export class MapHistory {
     const first = this.#changes.shift()
     if (first?.command.kind === 'remove') this.#removed.delete(first.command.member)
     this.#sizeBytes -= first?.sizeBytes ?? 0
-    this.#since = toEpoch(this.#since + 1)
+    this.since = toEpoch(this.since + 1)
   }
 
-  /**
-   * Adds older changes that another node has sent. If there is not enough capacity for all, only the newest of them are
-   * added.
-   */
+  /** Adds older changes that another node has sent: the newest of them, if not all fit. */
   prepend(after: Epoch, commands: readonly MapCommand[]): void {
-    const missing = this.#since - after
+    const missing = this.since - after
     if (missing <= 0 || missing > commands.length) return
     for (const command of commands.slice(0, missing).reverse()) {
       const change = kept(command)
@@ -75,7 +61,7 @@ export class MapHistory {
         return
       this.#changes.unshift(change)
       this.#sizeBytes += change.sizeBytes
-      this.#since = toEpoch(this.#since - 1)
+      this.since = toEpoch(this.since - 1)
     }
   }
 
@@ -84,9 +70,9 @@ export class MapHistory {
    * newer than this node's map.
    */
   between(after: Epoch, upTo?: Epoch): readonly MapCommand[] | undefined {
-    const first = after - this.#since
+    const first = after - this.since
     if (first < 0 || first > this.#changes.length) return undefined
-    return this.#changes.slice(first, upTo === undefined ? undefined : upTo - this.#since).map(({ command }) => command)
+    return this.#changes.slice(first, upTo === undefined ? undefined : upTo - this.since).map(({ command }) => command)
   }
 
   /** The name of a removed member, if its removal is still in the history. */

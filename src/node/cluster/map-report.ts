@@ -1,16 +1,13 @@
 import { SYSTEM_PARTITION, unreachable } from '../../base/index.ts'
 import type { Epoch, MemberId } from '../../base/index.ts'
-import { memberById, zonesOf } from '../../core/cluster-map/index.ts'
+import { fileShapeOf, memberName, zonesOf } from '../../core/cluster-map/index.ts'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.ts'
 import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.ts'
 import type { MapChange, MapReport } from '../../ports/index.ts'
 
-/** The name of a member, for reports. */
-export type NameOf = (member: MemberId) => string
-
 /** Converts the cluster map to a report that refers to members by name. */
 export function mapReport(map: ClusterMap): MapReport {
-  const nameOf = (member: MemberId): string => memberById(map, member)?.name ?? unnamed(member)
+  const nameOf = (member: MemberId): string => memberName(map, member)
   const { plan } = map
   return {
     epoch: map.epoch,
@@ -49,36 +46,25 @@ export function mapReport(map: ClusterMap): MapReport {
 const placedCount = ({ replicaCount }: { readonly replicaCount: number }): number | undefined =>
   replicaCount === PLACED_BY_FILE ? undefined : replicaCount
 
-/** The text for a member whose name this node no longer knows. */
-export const unnamed = (member: MemberId): string => `member ${member}`
-
 /** A change of the map as clients see it, with member names instead of ids. */
-export function mapChange(epoch: Epoch, command: MapCommand, nameOf: NameOf): MapChange {
+export function mapChange(epoch: Epoch, command: MapCommand, nameOf: (member: MemberId) => string): MapChange {
   switch (command.kind) {
     case 'bind':
     case 'admit':
       return { epoch, kind: command.kind, member: command.name, peer: command.peer }
-    case 'zone':
-      return {
-        epoch,
-        kind: command.kind,
-        peer: command.peer,
-        machine: command.machine,
-        zone: command.zone,
-        preferredZone: command.preferredZone
-      }
+    case 'zone': {
+      const { kind, peer, machine, zone, preferredZone } = command
+      return { epoch, kind, peer, machine, zone, preferredZone }
+    }
     case 'leave':
     case 'lose':
     case 'stay':
     case 'remove':
       return { epoch, kind: command.kind, member: nameOf(command.member) }
-    case 'replace':
-      return {
-        epoch,
-        kind: 'replace',
-        member: nameOf(command.member),
-        by: command.by === undefined ? undefined : nameOf(command.by)
-      }
+    case 'replace': {
+      const { kind, member, by } = command
+      return { epoch, kind, member: nameOf(member), by: by === undefined ? undefined : nameOf(by) }
+    }
     case 'place': {
       const where = { from: command.from.map(nameOf), to: command.to.map(nameOf) }
       return command.partition === SYSTEM_PARTITION
@@ -87,15 +73,9 @@ export function mapChange(epoch: Epoch, command: MapCommand, nameOf: NameOf): Ma
     }
     case 'scale': {
       const { partitionCount, placement } = command
-      const names = placement?.names ?? []
-      const groups = placement?.groups.map((group) => group.map((position) => names[position] ?? ''))
-      return {
-        epoch,
-        kind: 'scale',
-        partitions: partitionCount,
-        replicas: placement && placedCount(placement),
-        groups: groups?.length === 0 ? undefined : groups
-      }
+      const groups = placement && fileShapeOf(partitionCount, placement).groups
+      const replicas = placement && placedCount(placement)
+      return { epoch, kind: 'scale', partitions: partitionCount, replicas, groups: groups?.length ? groups : undefined }
     }
     case 'cancel':
       return { epoch, kind: 'cancel', reason: command.reason }

@@ -11,10 +11,7 @@ import type { MemberContacts } from './member-contacts.ts'
  * gossip that the voters are alive, if this node cannot connect to them (for example, behind NAT).
  */
 const OUTDATED_MS = 60_000
-/**
- * Milliseconds between two checks of whether this node reaches a quorum of the Raft group that replicates the cluster
- * map.
- */
+/** Milliseconds between two checks of whether this node reaches a quorum of the map's voters. */
 const CHECK_EVERY_MS = 1000
 /**
  * A peer that this node's map does not list may claim to have a newer map. This node remembers such a claim for this
@@ -37,20 +34,11 @@ export class MapTrustPolicy {
   readonly #contacts: MemberContacts
   readonly #events: ClusterEvents
   readonly #system: SystemPartition
-  /**
-   * The last time at which this node was in contact with a quorum of the Raft group that maintains the cluster map, or
-   * had no map. Initially the start time of this process.
-   */
+  /** When this node last reached a quorum of the map's voters, or had no map. Initially the start of this process. */
   #quorumSeenMs: number
-  /**
-   * The last time at which this node rejected a peer's claim to have a newer cluster map, while the Raft group that
-   * maintains this node's map had no quorum.
-   */
+  /** See `hasDoubted`. */
   #doubtedMs = -Infinity
-  /**
-   * The time since which this node has been rejecting peers' claims to have a newer cluster map while no other member
-   * is connected.
-   */
+  /** See `isContradicted`. */
   #contradictedSinceMs = Infinity
 
   constructor({ cluster, events, turn, timers }: ClusterContext, contacts: MemberContacts, system: SystemPartition) {
@@ -97,10 +85,7 @@ export class MapTrustPolicy {
     return this.#contacts.hasOthers && !this.#contacts.isAmongMembers()
   }
 
-  /**
-   * Whether a majority of the voters of the Raft group that replicates the cluster map are alive or suspect. True if
-   * this node has no map.
-   */
+  /** Whether a majority of the map's voters are alive or suspect. True if this node has no map. */
   get #hasQuorum(): boolean {
     const { map } = this.#cluster
     return map === undefined || this.#events.isMajorityPresent(map.systemVoters)
@@ -112,10 +97,7 @@ export class MapTrustPolicy {
     return map === undefined || (this.#hasQuorum && this.#events.isMajorityConnected(map.systemVoters))
   }
 
-  /**
-   * Whether this node's cluster map is probably outdated, because for `OUTDATED_MS` the node has not reached a quorum
-   * of the Raft group that replicates the map. Never true on that group's leader (the coordinator).
-   */
+  /** Whether this node's map is probably outdated (`OUTDATED_MS`). Never true on the coordinator. */
   #isOutdated(nowMs: number): boolean {
     return (
       nowMs - this.#quorumSeenMs >= OUTDATED_MS && !this.#reachesQuorum && this.#system.coordinatorMap === undefined

@@ -1,12 +1,12 @@
 import { overloaded, toEpoch } from '../../base/index.ts'
-import type { Epoch, KvErrorDetail } from '../../base/index.ts'
-import { memberById } from '../../core/cluster-map/index.ts'
+import type { Epoch, KvErrorDetail, MemberId } from '../../base/index.ts'
+import { memberById, memberName } from '../../core/cluster-map/index.ts'
 import { MAP_CHANGE_COUNT_MAX } from '../../../protocols/cluster/index.ts'
 import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.ts'
 import type { MapResponse, MapCallback, MapReport } from '../../ports/index.ts'
 import type { Timer, Timers } from '../timers.ts'
 import type { Cluster } from './cluster.ts'
-import { mapChange, mapReport, unnamed, type NameOf } from './map-report.ts'
+import { mapChange, mapReport } from './map-report.ts'
 
 /**
  * Maximum number of clients that wait at this node for the cluster map to change. Further clients are told to retry.
@@ -44,10 +44,6 @@ export class MapWatchRegistry {
   readonly #watchers = new Set<Watcher>()
   /** The newest map that is durable here. */
   #map: ClusterMap | undefined
-  /**
-   * The earliest time at which this node may again query other nodes for past changes of the cluster map, on behalf of
-   * its watchers.
-   */
   #requestAtMs = -Infinity
   #isClosed = false
 
@@ -160,7 +156,8 @@ export class MapWatchRegistry {
   #changes(after: Epoch, map: ClusterMap): MapResponse | undefined {
     const { history } = this.#cluster.mapStore
     const commands = history.between(after, map.epoch)
-    const nameOf: NameOf = (member) => memberById(map, member)?.name ?? history.removedName(member) ?? unnamed(member)
+    const nameOf = (member: MemberId): string =>
+      memberById(map, member)?.name ?? history.removedName(member) ?? memberName(map, member)
     const changes = commands?.map((command, index) => mapChange(toEpoch(after + 1 + index), command, nameOf))
     return changes && { kind: 'changes', epoch: map.epoch, changes }
   }

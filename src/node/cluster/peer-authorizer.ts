@@ -158,12 +158,12 @@ export class PeerAuthorizer {
    * The key of the invite with which an accepted peer may be admitted. A former member's invite is validated here,
    * because its handshake was accepted without that check.
    */
-  inviteOf(peer: PeerId, hello: Hello | undefined): PeerId | undefined {
+  inviteOf(peer: PeerId, hello: Hello): PeerId | undefined {
     const { map } = this.#node.cluster
     if (map === undefined || !isClosed(map)) return undefined
-    return this.isTrusted(peer) && this.#validateInvite(map, peer, hello?.invite) !== undefined
+    return this.isTrusted(peer) && this.#validateInvite(map, peer, hello.invite) !== undefined
       ? undefined
-      : hello?.invite?.certificate.key
+      : hello.invite?.certificate.key
   }
 
   /** Why an invite does not let this peer in now, or undefined if it does. */
@@ -191,11 +191,8 @@ export class PeerAuthorizer {
     const { cluster, signatures } = this.#node
     const { certificate } = proof
     if (cluster.memberOf(certificate.issuer) === undefined) return 'wait'
-    const isSigned = signatures.verify(
-      certificate.issuer,
-      certificateStatement(map.clusterId, certificate),
-      certificate.signature
-    )
+    const statement = certificateStatement(map.clusterId, certificate)
+    const isSigned = signatures.verify(certificate.issuer, statement, certificate.signature)
     return isSigned && this.#isHolder(map, peer, proof) ? 'accept' : notInvited(FORGED)
   }
 

@@ -63,10 +63,7 @@ export class BroadcastRpc<Name extends RpcName> {
     })
   }
 
-  /**
-   * Sends the request of `poll` to its target members, and collects their replies until its deadline.
-   * @returns the id that all of these requests carry
-   */
+  /** Starts a poll. @returns the id that all of its requests carry */
   request(poll: Poll<Name>, nowMs: number): number {
     const attempt = (id: number): void =>
       poll.attempt((member, request) => {

@@ -45,7 +45,6 @@ export class CoordinatorRpc<Name extends RpcName> {
     calls.onReply(name, (reply) => this.#open.close(reply.id)?.callback(reply))
   }
 
-  /** Number of pending requests. */
   get count(): number {
     return this.#open.count
   }

@@ -24,10 +24,7 @@ export interface Call {
   readonly deadlineMs: number
   /** Makes one attempt to get a response. */
   attempt(id: number, nowMs: number): void
-  /**
-   * Called instead of `attempt` when the call is given up without a response. By then it has been removed from the
-   * table of pending calls.
-   */
+  /** Called instead of `attempt` when the call is given up without a response. By then it has been closed. */
   abort(nowMs: number): void
 }
 
@@ -75,10 +72,7 @@ export class PendingCallTable<Kept extends Call = Call> {
     return this.#open.get(id)?.call
   }
 
-  /**
-   * Removes a pending call, so that it is no longer retried.
-   * @returns the call, or undefined if it was closed already
-   */
+  /** Removes a pending call, so that it is not retried. @returns the call, or undefined if it was closed already */
   close(id: number): Kept | undefined {
     const call = this.get(id)
     this.#open.delete(id)

@@ -32,7 +32,6 @@ export class EarlyFrameBuffer {
   readonly #keptByPeer = new Map<PeerId, Kept>()
   #sizeBytes = 0
 
-  /** The number of peers that have buffered frames. */
   get peerCount(): number {
     return this.#keptByPeer.size
   }

@@ -65,13 +65,12 @@ const forgetHandshake = (link: Link) => Object.assign(link, { hello: undefined, 
 /** The part of a node's handshake that describes its cluster and its disk. */
 export type SelfIntroduction = Omit<Hello, 'kind' | 'name' | 'multiaddrs' | 'http' | 'heardBatch'>
 
+type HandshakeOptions = Pick<NodeOptions, 'name' | 'http' | 'invite' | 'hasNoReplicas'>
+
 /** What this node stores about a peer's disk. */
 type KnownDisk = Pick<KnownPeerRecord, 'heardBatch' | 'mark' | 'rolledBack'>
 
-/**
- * The properties of the cluster that `HandshakeManager` reads, and the methods that it calls when handshakes arrive.
- * `Cluster` implements it.
- */
+/** What `HandshakeManager` reads of `Cluster`, and what it reports to it. */
 export interface HandshakeOwner {
   readonly introduction: SelfIntroduction
   /** The number of members in this node's map; undefined without one. */
@@ -98,7 +97,6 @@ export interface HandshakeOwner {
   onPeerRejected(peer: PeerId, code: RejectionCode, reason: string, name?: NodeName): void
 }
 
-/** The parts of the node that `HandshakeManager` works with. */
 export interface HandshakeParts {
   readonly cluster: HandshakeOwner
   readonly outbox: Outbox
@@ -128,16 +126,13 @@ export interface HandshakeParts {
  */
 export class HandshakeManager {
   readonly #parts: HandshakeParts
-  readonly #options: Pick<NodeOptions, 'name' | 'http' | 'invite' | 'hasNoReplicas'>
+  readonly #options: HandshakeOptions
   readonly #links = new Map<PeerId, Link>()
   /** The number of the newest durable storage batch that each peer ever announced. */
   readonly #heard = new Map<PeerId, BatchNumber>()
   /** The newest known mark of each member's disk. */
   readonly #marks = new Map<PeerId, LineageMark>()
-  /**
-   * For each peer whose disk was rolled back to an older state, that disk's newest mark. This node recognises the disk
-   * by that mark.
-   */
+  /** For each peer whose disk was rolled back, the newest mark of that disk, by which it is recognised. */
   readonly #rolledBack = new Map<PeerId, LineageMark>()
   readonly #knownBefore = new Map<PeerId, KnownBefore>()
   /**
@@ -149,11 +144,7 @@ export class HandshakeManager {
   readonly #timer: Timer
 
   /** @param known the records about other nodes that earlier processes of this node have stored */
-  constructor(
-    parts: HandshakeParts,
-    options: Pick<NodeOptions, 'name' | 'http' | 'invite' | 'hasNoReplicas'>,
-    known: ReadonlyMap<PeerId, KnownDisk>
-  ) {
+  constructor(parts: HandshakeParts, options: HandshakeOptions, known: ReadonlyMap<PeerId, KnownDisk>) {
     this.#parts = parts
     this.#options = options
     this.#timer = parts.timers.add('check handshakes', (nowMs) => this.#check(nowMs))
@@ -176,15 +167,10 @@ export class HandshakeManager {
     return [...this.#links.keys()]
   }
 
-  /**
-   * The peers for which this node keeps facts about their disks, which it uses to detect a rolled-back or copied disk.
-   */
+  /** The peers about whose disks this node keeps facts, to detect a rolled-back or copied disk. */
   get knownDisks(): ReadonlySet<PeerId> {
-    return new Set(
-      [this.#heard, this.#marks, this.#rolledBack, this.#knownBefore, this.#copied].flatMap((records) => [
-        ...records.keys()
-      ])
-    )
+    const all = [this.#heard, this.#marks, this.#rolledBack, this.#knownBefore, this.#copied]
+    return new Set(all.flatMap((records) => [...records.keys()]))
   }
 
   isAccepted(peer: PeerId): boolean {
@@ -205,9 +191,7 @@ export class HandshakeManager {
     )
   }
 
-  /**
-   * The last handshake of a connected peer. Undefined if none has arrived, or if the peer was rejected because of it.
-   */
+  /** The last handshake of a connected peer. Undefined if none has arrived, or the peer was rejected for it. */
   helloOf(peer: PeerId): Hello | undefined {
     return this.#links.get(peer)?.hello
   }
@@ -224,10 +208,7 @@ export class HandshakeManager {
     return this.#heard.get(peer) ?? (0 as BatchNumber)
   }
 
-  /**
-   * Called when a peer has accepted this process as the original node, as opposed to one that runs on a copy of the
-   * node's disk.
-   */
+  /** Called when a peer has accepted this process as the original node, not as a copy. */
   onWelcome(by: PeerId): void {
     const link = this.#links.get(by)
     if (link !== undefined) link.hasWelcomed = true
@@ -245,10 +226,7 @@ export class HandshakeManager {
     return { heardBatch: this.heardBatch(peer), mark: this.#marks.get(peer), rolledBack: this.#rolledBack.get(peer) }
   }
 
-  /**
-   * Whether a peer whose handshake was accepted has been connected for `ADMITTED_WITHIN_MS`. That is long enough to
-   * have become a cluster member if it could reach the coordinator.
-   */
+  /** Whether an accepted peer would be a member by now if it could reach the coordinator (`ADMITTED_WITHIN_MS`). */
   isAdmissionOverdue(peer: PeerId, nowMs: number): boolean {
     const link = this.#links.get(peer)
     return link?.accepted === true && nowMs - link.sinceMs >= ADMITTED_WITHIN_MS
@@ -391,45 +369,26 @@ export class HandshakeManager {
     this.#noteIfForeign(from, hello)
     const { durableBatch, version, knownClusterVersion: known = 1 } = this.#parts.cluster.introduction
     if (hello.version < 1 || hello.version > known) {
-      this.reject(
-        from,
-        'version',
-        `this node knows cluster versions up to ${known}, and the cluster of ${hello.name} is at ${hello.version}: upgrade this node`
-      )
-      return
+      const reason = `this node knows cluster versions up to ${known}, and the cluster of ${hello.name} is at ${hello.version}: upgrade this node`
+      return this.reject(from, 'version', reason)
     }
     if (clusterVersionKnownBy(hello) < version) return this.#rejectOlder(from, link, hello, version, nowMs)
     if (!this.#mayEnter(from, link, hello, nowMs)) return
-    if (
-      hello.hasNoReplicas === true &&
-      !link.accepted &&
-      this.membersWithoutReplicas().length >= WITHOUT_REPLICAS_MAX
-    ) {
-      this.reject(
-        from,
-        'cluster_full',
-        `${WITHOUT_REPLICAS_MAX} members without replicas are connected here, which is the most; let further applications use connect()`
-      )
-      this.#hangUpSoon(link, nowMs)
-      return
+    const needsPlace = hello.hasNoReplicas === true && !link.accepted
+    if (needsPlace && this.membersWithoutReplicas().length >= WITHOUT_REPLICAS_MAX) {
+      const reason = `${WITHOUT_REPLICAS_MAX} members without replicas are connected here, which is the most; let further applications use connect()`
+      this.reject(from, 'cluster_full', reason)
+      return this.#hangUpSoon(link, nowMs)
     }
     if (hello.heardBatch > durableBatch && this.#isAuthoritative(from, hello)) {
-      this.#parts.turn.fatal(
-        describeStaleDisk(
-          `${hello.name} knows that this node announced batch ${hello.heardBatch} as durable, and the disk ends at batch ${durableBatch}`
-        )
-      )
-      return
+      const evidence = `${hello.name} knows that this node announced batch ${hello.heardBatch} as durable, and the disk ends at batch ${durableBatch}`
+      return this.#parts.turn.fatal(describeStaleDisk(evidence))
     }
-    if (
-      link.hello === undefined &&
-      (this.#rejectIfRolledBack(from, hello, link.heardBefore) || this.#rejectIfOtherDisk(from, hello))
-    ) {
-      this.#hangUpSoon(link, nowMs)
-      return
-    }
-    if (link.hello === undefined && this.#knownBeforeOf(from, nowMs) === undefined) {
-      this.#knownBefore.set(from, { mark: this.#marks.get(from), heardBatch: link.heardBefore, sinceMs: nowMs })
+    if (link.hello === undefined) {
+      if (this.#rejectIfRolledBack(from, hello, link.heardBefore) || this.#rejectIfOtherDisk(from, hello))
+        return this.#hangUpSoon(link, nowMs)
+      if (this.#knownBeforeOf(from, nowMs) === undefined)
+        this.#knownBefore.set(from, { mark: this.#marks.get(from), heardBatch: link.heardBefore, sinceMs: nowMs })
     }
     this.recordBatch(from, hello.durableBatch)
     // A peer may repeat its handshake because it did not get this node's, or because it restarted while its old
@@ -453,10 +412,7 @@ export class HandshakeManager {
     return clusterId !== undefined && clusterId === this.#clusterId && this.#parts.cluster.isMember(peer)
   }
 
-  /**
-   * Whether to trust what a connected peer says about this node. True only if the peer has completed its handshake and
-   * is a member of this node's cluster.
-   */
+  /** Like `#isAuthoritative`, but false until the peer has completed its handshake. */
   isAuthoritative(peer: PeerId): boolean {
     const hello = this.helloOf(peer)
     return hello !== undefined && this.#isAuthoritative(peer, hello)
@@ -483,14 +439,11 @@ export class HandshakeManager {
     const found = this.#rolledBack.get(peer)
     const isFoundAgain = found !== undefined && compareLineage(lineage, found) === 'descends'
     if (durableBatch >= heardBefore && !isFoundAgain) return false
-    this.#rejectDisk(
-      peer,
-      hello,
-      'disk_rolled_back',
+    const reason =
       durableBatch < heardBefore
         ? `your node announced batch ${heardBefore} as durable, and its disk now ends at batch ${durableBatch}`
         : 'your disk was found to be rolled back earlier, and still lacks the lost data'
-    )
+    this.#rejectDisk(peer, hello, 'disk_rolled_back', reason)
     const newest = newestMark(lineage)
     // Remember the rolled-back disk by its newest mark. Skip this unless the mark is newer than the peer's known one,
     // because the original disk could have it too.

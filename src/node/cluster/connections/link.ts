@@ -32,9 +32,7 @@ export interface Link {
   accepted: boolean
   /** Whether the peer has accepted this process as the original node, not as a process on a copy of its disk. */
   hasWelcomed: boolean
-  /**
-   * Whether the peer was rejected as revoked or uninvited. Nothing that it sends on this connection counts any more.
-   */
+  /** Whether the peer was rejected as revoked or uninvited. Nothing more that it sends here counts. */
   isShutOut: boolean
 }
 

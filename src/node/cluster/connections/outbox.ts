@@ -181,12 +181,7 @@ export class Outbox {
   }
 
   #box(peer: PeerId): PeerOutbox {
-    let box = this.#boxes.get(peer)
-    if (box === undefined) {
-      box = new PeerOutbox()
-      this.#boxes.set(peer, box)
-    }
-    return box
+    return this.#boxes.get(peer) ?? this.#boxes.getOrInsert(peer, new PeerOutbox())
   }
 }
 

@@ -92,8 +92,6 @@ export class DialFailureTracker {
 
   #current(peer: PeerId, nowMs: number): Failures | undefined {
     const known = this.#failures.get(peer)
-    return known !== undefined && this.#membership.usesOverlay && nowMs - known.lastMs >= ON_DEMAND_FORGET_MS
-      ? undefined
-      : known
+    return known && this.#membership.usesOverlay && nowMs - known.lastMs >= ON_DEMAND_FORGET_MS ? undefined : known
   }
 }

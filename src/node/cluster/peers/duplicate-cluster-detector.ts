@@ -84,9 +84,9 @@ export class DuplicateClusterDetector {
   }
 
   get all(): OtherCluster[] {
-    const seen = [...this.#seen.values()]
-    return [...new Set(seen.map(({ clusterId }) => clusterId))].sort().map((id) => {
-      const nodes = seen.filter(({ clusterId }) => clusterId === id).sort((a, b) => (a.name < b.name ? -1 : 1))
+    const byCluster = Map.groupBy(this.#seen.values(), ({ clusterId }) => clusterId)
+    return [...byCluster.keys()].sort().map((id) => {
+      const nodes = byCluster.get(id)!.sort((a, b) => (a.name < b.name ? -1 : 1))
       return {
         id,
         memberCount: Math.max(nodes.length, ...nodes.map(({ memberCount }) => memberCount)),

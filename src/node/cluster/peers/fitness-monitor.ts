@@ -39,10 +39,7 @@ export class FitnessMonitor {
   /** The latest time at which the next turn should begin. */
   #dueMs = Infinity
   readonly #lost: LeakyCounter
-  /**
-   * The time at which a delay of this node was last added to `#lost`, the counter of time that the node has lost to
-   * delays.
-   */
+  /** When a delay was last added to `#lost`. */
   #lostAtMs = -Infinity
   #isSound = true
   /** The times of the last late turns, oldest first. */

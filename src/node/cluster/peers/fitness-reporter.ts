@@ -17,10 +17,7 @@ export class FitnessReporter {
     this.#node = node
   }
 
-  /**
-   * Tells the Raft groups whether this node is fast enough to be a master, and tests its disk while it is not. To be
-   * called several times a second.
-   */
+  /** To be called several times a second. */
   report(isDraining: boolean, nowMs: number): void {
     const { log, replicas, commit } = this.#node
     const { fitness } = this.#node.fitnessMonitor

@@ -23,9 +23,7 @@ interface Known {
   /** The newest generation that this node has seen for the member. */
   readonly generation: Generation | undefined
   readonly isAbsent: boolean
-  /**
-   * The time from which the member's newest process has been running long enough for the member to count as present.
-   */
+  /** From when the member's newest process has run long enough for the member to count as present. */
   readonly steadyAtMs: number
   /** The member's accumulated absence time. It grows while the member is absent, and shrinks while it is present. */
   readonly owed: LeakyCounter
@@ -43,10 +41,7 @@ export class FlapDetector {
   readonly #known = new Map<MemberId, Known>()
   #updatedMs: number | undefined
 
-  /**
-   * @param owedMsMax the cap, in ms, on each member's counter of absence time, which grows while the member is absent
-   * and shrinks while it is present
-   */
+  /** @param owedMsMax the cap on each member's counter of absence time, in ms */
   constructor(owedMsMax: number) {
     this.#owedMsMax = owedMsMax
   }
@@ -66,11 +61,10 @@ export class FlapDetector {
     this.#updatedMs = nowMs
     const all = new Set(members)
     for (const member of this.#known.keys()) if (!all.has(member)) this.#known.delete(member)
-    for (const member of members)
-      this.#known.set(
-        member,
-        this.#next(this.#known.get(member), !isPresent(member), generationOf(member), { passedMs, nowMs })
-      )
+    for (const member of members) {
+      const known = this.#known.get(member)
+      this.#known.set(member, this.#next(known, !isPresent(member), generationOf(member), { passedMs, nowMs }))
+    }
   }
 
   #next(

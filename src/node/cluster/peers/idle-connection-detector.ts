@@ -26,10 +26,7 @@ interface Use {
   quietChecks: number
 }
 
-/**
- * Milliseconds without a frame after which a connection counts as idle. This is a minute, or the time in which the
- * failure detector probes each of its neighbours three times, if that is longer.
- */
+/** Milliseconds without a frame after which a connection counts as idle. */
 export const idleConnectionMs = (probeIntervalMs: number): number =>
   Math.max(IDLE_CONNECTION_MS_MIN, IDLE_ROUNDS * NEIGHBOURS_MAX * probeIntervalMs)
 
@@ -64,10 +61,7 @@ export class IdleConnectionDetector {
     if (use !== undefined) use.quietChecks = 0
   }
 
-  /**
-   * Checks all connections, once per `IDLE_CHECK_EVERY_MS`.
-   * @returns the peers to disconnect now, because they are idle and not needed
-   */
+  /** To be called once per `IDLE_CHECK_EVERY_MS`. @returns the peers to disconnect now: idle and not needed */
   check(isNeeded: (peer: PeerId) => boolean): PeerId[] {
     const idle: PeerId[] = []
     for (const [peer, use] of this.#uses) {

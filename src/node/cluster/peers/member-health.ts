@@ -3,7 +3,7 @@ import { holdersOf, memberName } from '../../../core/cluster-map/index.ts'
 import type { ClusterMap } from '../../../../protocols/cluster/index.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { MemberFaults } from './member-faults.ts'
-import type { PeerHealth } from './peer-health.ts'
+import type { PeerManager } from './peer-manager.ts'
 
 /**
  * Tells which members are running and which are gone, based on this node's failure detector and on the members' reports
@@ -12,10 +12,10 @@ import type { PeerHealth } from './peer-health.ts'
 export class MemberHealth {
   readonly #self: PeerId
   readonly #cluster: ClusterView
-  readonly #peers: PeerHealth
+  readonly #peers: PeerManager
   readonly faults = new MemberFaults()
 
-  constructor(self: PeerId, cluster: ClusterView, peers: PeerHealth) {
+  constructor(self: PeerId, cluster: ClusterView, peers: PeerManager) {
     this.#self = self
     this.#cluster = cluster
     this.#peers = peers
@@ -35,20 +35,14 @@ export class MemberHealth {
     return this.goneSinceMs(member) === undefined
   }
 
-  /** Whether a member's process is certainly running (`PeerHealth.isRunning`). */
   isRunning(member: MemberId): boolean {
     return this.#peers.isRunning(member)
   }
 
-  /**
-   * Whether this node is connected to a member. Undefined in a large cluster, where nodes connect on demand
-   * (`PeerHealth.isConnected`).
-   */
   isConnected(member: MemberId): boolean | undefined {
     return this.#peers.isConnected(member)
   }
 
-  /** Whether a member has just failed to respond to this node (`PeerHealth.isSilent`). */
   isSilent(member: MemberId, nowMs: number): boolean {
     return this.#peers.isSilent(member, nowMs)
   }

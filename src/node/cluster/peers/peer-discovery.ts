@@ -1,11 +1,12 @@
 import { withoutPeer, withPeer } from '../../../base/index.ts'
-import type { Multiaddr, PeerId, Prng } from '../../../base/index.ts'
+import type { Multiaddr, Prng } from '../../../base/index.ts'
 import { NEIGHBOURS_MAX } from '../../../core/membership/index.ts'
 import type { Membership, MemberView } from '../../../core/membership/index.ts'
 import type { MemberRecord } from '../../../../protocols/membership/index.ts'
-import type { AddressSource, NamedPeer, NodeOptions, Resolution } from '../../../ports/index.ts'
+import type { AddressSource, NamedPeer, Resolution } from '../../../ports/index.ts'
 import type { PeersContext } from './context.ts'
 import { SeedResolver } from './seed-resolver.ts'
+import { memberPeers } from '../../../core/cluster-map/index.ts'
 
 /** Milliseconds between two attempts to dial configured and remembered addresses. */
 const DIAL_EVERY_MS = 1000
@@ -49,7 +50,6 @@ export class PeerDiscovery {
   readonly sources: SeedResolver
   readonly #node: PeersContext
   readonly #membership: Membership
-  readonly #options: NodeOptions
   readonly #random: Prng
   /** Addresses from disk, dialled until a peer of the cluster is connected. */
   readonly #remembered: readonly Multiaddr[]
@@ -76,7 +76,6 @@ export class PeerDiscovery {
     const { options } = node
     this.#node = node
     this.#membership = membership
-    this.#options = options
     this.#random = random
     this.sources = new SeedResolver(node)
     this.#remembered = remembered.flatMap(({ peer, multiaddrs }) =>
@@ -106,7 +105,7 @@ export class PeerDiscovery {
    * because they dial it.
    */
   waitsForDials(nowMs: number): boolean {
-    return this.#options.origin.kind === 'named' && nowMs - this.#startedMs < DIAL_WAIT_MS
+    return this.#node.options.origin.kind === 'named' && nowMs - this.#startedMs < DIAL_WAIT_MS
   }
 
   /**
@@ -118,8 +117,8 @@ export class PeerDiscovery {
    * any other node.
    */
   #dialMissing(nowMs: number): void {
-    const { cluster, effects } = this.#node
-    const { origin, name: self } = this.#options
+    const { cluster, effects, options } = this.#node
+    const { origin, name: self } = options
     if (origin.kind === 'named') {
       const present = new Set(cluster.handshakes.names())
       const own = origin.peers.findIndex((peer) => peer.name === self)
@@ -163,11 +162,13 @@ export class PeerDiscovery {
   #dialJoinAddresses(nowMs: number): void {
     if (nowMs < this.#dialJoinAtMs || this.#membership.usesOverlay) return
     this.#dialJoinAtMs = nowMs + DIAL_FOR_UNKNOWN_EVERY_MS
-    const isAnyAbsent = this.#memberPeers.some((peer) => !isAliveOrSuspect(this.#membership.get(peer)))
+    const isAnyAbsent = memberPeers(this.#node.cluster.map).some(
+      (peer) => !isAliveOrSuspect(this.#membership.get(peer))
+    )
     // If this node was started with the `expect` setting, dial the seed addresses even if no member is absent. All
     // nodes may list the same seed node. If that node has restarted without its disk, it knows no peers, and can only
     // rejoin if others dial it.
-    const isAlike = this.#options.origin.kind === 'expecting'
+    const isAlike = this.#node.options.origin.kind === 'expecting'
     if (!isAnyAbsent && !this.sources.canChange && !isAlike) return
     this.sources.resolve(RESOLVE_EVERY_MS, nowMs)
     const members = this.#membership.members().filter((view) => !isAlike || isAliveOrSuspect(view))
@@ -182,13 +183,9 @@ export class PeerDiscovery {
    */
   #addressesWithoutPeer(known: readonly Multiaddr[]): Multiaddr[] {
     const { transport } = this.#node
-    const ofAbsent = this.#membership
-      .members()
-      .flatMap((view) => (isAliveOrSuspect(view) ? [] : view.record.multiaddrs))
-    const own = new Set(transport.multiaddrs().map(withoutPeer))
-    return [...new Set([...known, ...this.ownAddresses, ...ofAbsent].map(withoutPeer))].filter(
-      (multiaddr) => !own.has(multiaddr)
-    )
+    const absent = this.#membership.members().filter((view) => !isAliveOrSuspect(view))
+    const all = [...known, ...this.ownAddresses, ...absent.flatMap(({ record }) => record.multiaddrs)]
+    return [...new Set(all.map(withoutPeer)).difference(new Set(transport.multiaddrs().map(withoutPeer)))]
   }
 
   /**
@@ -196,20 +193,16 @@ export class PeerDiscovery {
    * node.
    */
   get #isInMinority(): boolean {
-    const peers = this.#memberPeers
-    return (
-      peers.length > 0 &&
-      2 * peers.filter((peer) => isAliveOrSuspect(this.#membership.get(peer))).length <= peers.length
-    )
+    const peers = memberPeers(this.#node.cluster.map)
+    const present = peers.filter((peer) => isAliveOrSuspect(this.#membership.get(peer)))
+    return peers.length > 0 && 2 * present.length <= peers.length
   }
 
   /** Whether the map lists a member for which no address is known, because this node has never heard of it. */
   get #isMemberUnknown(): boolean {
-    return this.#memberPeers.some((peer) => peer !== this.#options.peer && !this.#membership.knows(peer))
-  }
-
-  get #memberPeers(): PeerId[] {
-    return this.#node.cluster.map?.members.flatMap(({ peer }) => peer ?? []) ?? []
+    return memberPeers(this.#node.cluster.map).some(
+      (peer) => peer !== this.#node.options.peer && !this.#membership.knows(peer)
+    )
   }
 
   /**
@@ -217,10 +210,8 @@ export class PeerDiscovery {
    * to no cluster yet.
    */
   #isMesh(count: number): boolean {
-    const { cluster } = this.#node
-    return (
-      cluster.clusterId === undefined || (!this.#membership.usesOverlay && count <= this.#options.tuning.meshMembersMax)
-    )
+    const { cluster, options } = this.#node
+    return cluster.clusterId === undefined || (!this.#membership.usesOverlay && count <= options.tuning.meshMembersMax)
   }
 
   /**

@@ -1,16 +1,14 @@
 import { addressesToTell, isPeerId, toPeerId, withoutPeer, withPeer } from '../../../base/index.ts'
 import type { Generation, MemberId, Multiaddr, PeerId, Prng } from '../../../base/index.ts'
-import { membersSharingGroups } from '../../../core/cluster-map/index.ts'
+import { memberPeers, membersSharingGroups } from '../../../core/cluster-map/index.ts'
 import { encodeKnownPeer, peerKey } from '../../../core/disk-format/index.ts'
 import { Membership, noMembershipEffects } from '../../../core/membership/index.ts'
 import type { MemberRecord, MembershipMessage } from '../../../../protocols/membership/index.ts'
-import type { NodeOptions } from '../../../ports/index.ts'
 import type { Hello } from '../connections/link.ts'
 import type { PeersContext } from './context.ts'
 import { buildMembershipOptions } from './membership-options.ts'
 import { IDLE_CHECK_EVERY_MS, IdleConnectionDetector } from './idle-connection-detector.ts'
 import { PeerDiscovery, isAliveOrSuspect } from './peer-discovery.ts'
-import type { PeerHealth } from './peer-health.ts'
 import { hangUpGraceMs } from '../connections/hang-up-grace.ts'
 import type { Timer } from '../../timers.ts'
 import { DeadConnectionDetector } from './dead-connection-detector.ts'
@@ -68,11 +66,10 @@ const LISTENER_PING_PROBES = 5
  * Tracks which other nodes are running (`Membership`, the SWIM protocol) and where they can be reached, and searches
  * for nodes that cannot be reached.
  */
-export class PeerManager implements PeerHealth {
+export class PeerManager {
   readonly eventCounts = { joined: 0, suspected: 0, recovered: 0, died: 0, left: 0, restarted: 0 }
   readonly discovery: PeerDiscovery
   readonly #node: PeersContext
-  readonly #options: NodeOptions
   /** Other parts of the node may only read it. */
   readonly membership: Membership
   /**
@@ -117,7 +114,6 @@ export class PeerManager implements PeerHealth {
     const { options, boot, transport, effects, signatures, timers } = node
     const { nowMs } = node.turn
     this.#node = node
-    this.#options = options
     const { peer, name, http, redisCluster, tuning } = options
     const multiaddrs = addressesToTell(transport.multiaddrs())
     const self = { peer, name, generation: boot.generation, multiaddrs, http, redisCluster }
@@ -163,6 +159,7 @@ export class PeerManager implements PeerHealth {
     }
   }
 
+  /** When a peer died or left, in ms. Undefined if it is present, and -Infinity if it is unknown or revoked. */
   goneSinceMs(peer: PeerId): number | undefined {
     const view = this.#node.cluster.entry.isRevoked(peer) ? undefined : this.membership.get(peer)
     return isAliveOrSuspect(view) ? undefined : (view?.sinceMs ?? -Infinity)
@@ -181,7 +178,7 @@ export class PeerManager implements PeerHealth {
   isRunning(member: MemberId): boolean {
     const { cluster } = this.#node
     const peer = cluster.peerOf(member)
-    if (peer === undefined || peer === this.#options.peer) return peer !== undefined
+    if (peer === undefined || peer === this.#node.options.peer) return peer !== undefined
     return (
       this.membership.get(peer)?.record.health === 'alive' &&
       (this.membership.usesOverlay || cluster.isAccepted(peer) || this.#reachedByOthers.has(peer))
@@ -200,15 +197,15 @@ export class PeerManager implements PeerHealth {
     )
   }
 
+  /** Undefined in a large cluster, where connections are only opened on demand. */
   isConnected(member: MemberId): boolean | undefined {
-    const { cluster } = this.#node
+    const { cluster, options } = this.#node
     const peer = cluster.peerOf(member)
-    return (
-      peer === this.#options.peer ||
-      (this.membership.usesOverlay ? undefined : peer !== undefined && cluster.isAccepted(peer))
-    )
+    if (peer === options.peer) return true
+    return this.membership.usesOverlay ? undefined : peer !== undefined && cluster.isAccepted(peer)
   }
 
+  /** Whether a member has just failed to respond to this node. It may be slow, or may have lost power a moment ago. */
   isSilent(member: MemberId, nowMs: number): boolean {
     const peer = this.#node.cluster.peerOf(member)
     return peer !== undefined && this.#deadConnections.isUnresponsive(peer, SILENT_MS, nowMs)
@@ -223,10 +220,15 @@ export class PeerManager implements PeerHealth {
     return record !== undefined && this.#unreached.has(peer, record.generation, nowMs)
   }
 
+  /** Whether a member is alive and not connected, and the last attempt to connect to it has failed. */
   isOutOfReach(peer: PeerId, nowMs: number): boolean {
     return this.#unreached.hasFailed(peer, nowMs) && this.membership.get(peer)?.record.health === 'alive'
   }
 
+  /**
+   * The connected members that get this node's periodic reports. In a large cluster, these are only the ones whose
+   * connections stay open anyway, the voters of the cluster map, and members without replicas.
+   */
   audience(): PeerId[] {
     const { cluster } = this.#node
     const isKept = (member: MemberId, peer: PeerId): boolean =>
@@ -266,7 +268,6 @@ export class PeerManager implements PeerHealth {
       this.#deadConnections.recordSent(to, this.#node.turn.nowMs)
   }
 
-  /** Called when a frame arrives from the peer. */
   onFrameReceived(from: PeerId): void {
     this.#idle.recordActivity(from)
     this.#deadConnections.recordReceived(from)
@@ -292,7 +293,7 @@ export class PeerManager implements PeerHealth {
    * addresses.
    */
   #storeOwnAddresses(): void {
-    const record = this.membership.get(this.#options.peer)?.record
+    const record = this.membership.get(this.#node.options.peer)?.record
     if (record === undefined || record.multiaddrs.join() === this.discovery.ownAddresses.join()) return
     this.discovery.ownAddresses = record.multiaddrs
     this.#store(record)
@@ -375,10 +376,12 @@ export class PeerManager implements PeerHealth {
     return this.#down.has(peer) && !this.#reachedByOthers.has(peer)
   }
 
+  /** Whether a peer is known not to run: it has announced its stop, or its host rejects connections. */
   isStopped(peer: PeerId): boolean {
     return this.isDown(peer) || this.hasLeft(peer)
   }
 
+  /** Whether a peer's process has announced its graceful stop, and no newer one is known. */
   hasLeft(peer: PeerId): boolean {
     return this.membership.get(peer)?.record.health === 'left'
   }
@@ -404,17 +407,15 @@ export class PeerManager implements PeerHealth {
   /** Called with the addresses of a peer that a DHT search has found. */
   onPeerFound(peer: PeerId, multiaddrs: readonly Multiaddr[]): void {
     const { transport, effects } = this.#node
-    if (peer === this.#options.peer || multiaddrs.length === 0 || transport.isConnected(peer)) return
+    if (peer === this.#node.options.peer || multiaddrs.length === 0 || transport.isConnected(peer)) return
     // In a large cluster, do not dial a peer that is already known to be present: not all nodes need to be connected.
     if (this.membership.usesOverlay && isAliveOrSuspect(this.membership.get(peer))) return
     // The DHT's responses are not signed. Their addresses are tried, but do not replace those that the peer itself
     // announced. The first address is always dialled, since it is the most likely to work. The remaining dials go to
     // addresses picked at random: a fixed order might pick, every time, addresses in networks that this node can never
     // reach.
-    const [first, ...others] = multiaddrs
-    const tried = [first, ...this.#random.shuffle(others)].slice(0, FOUND_ADDRESSES_MAX)
-    for (const multiaddr of tried)
-      if (multiaddr !== undefined) effects.emit({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
+    const tried = [multiaddrs[0]!, ...this.#random.shuffle(multiaddrs.slice(1))].slice(0, FOUND_ADDRESSES_MAX)
+    for (const multiaddr of tried) effects.emit({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
   }
 
   leave(nowMs: number): void {
@@ -443,17 +444,15 @@ export class PeerManager implements PeerHealth {
    * since they may have moved.
    */
   #search(nowMs: number): void {
-    const { cluster, transport, effects, fitnessMonitor } = this.#node
+    const { cluster, transport, effects, fitnessMonitor, options } = this.#node
     // A member without replicas skips DHT searches. A search also publishes a DHT provider record for it, which other
     // nodes would keep for two days.
-    if (cluster.clusterId === undefined || this.#options.hasNoReplicas === true) return
+    if (cluster.clusterId === undefined || options.hasNoReplicas === true) return
     const acceptedCount = cluster.handshakes.accepted().length
     const searcherCount = acceptedCount - cluster.handshakes.membersWithoutReplicas().length
     // Configured nodes that have never joined do not count as missing.
-    const areAllPresent =
-      cluster.map?.members.every(
-        ({ peer }) => peer === undefined || peer === this.#options.peer || this.goneSinceMs(peer) === undefined
-      ) === true
+    const isHere = (peer: PeerId): boolean => peer === options.peer || this.goneSinceMs(peer) === undefined
+    const areAllPresent = cluster.map !== undefined && memberPeers(cluster.map).every(isHere)
     const isLargeGroup = searcherCount > SEARCHERS_MAX
     if (isLargeGroup && fitnessMonitor.isOverloaded) return
     if (isLargeGroup && !areAllPresent && !this.#random.chance(SEARCHERS_MAX, searcherCount)) return
@@ -462,13 +461,9 @@ export class PeerManager implements PeerHealth {
       if (nowMs >= this.#provideAtMs) this.#provideAtMs = Infinity
     }
     if (areAllPresent) return // any dead peer has been removed from the cluster
-    let lookupCount = 0
-    for (const { record } of this.membership.members()) {
-      if (lookupCount === FIND_MAX) return
-      if (record.health !== 'dead' || transport.isConnected(record.peer)) continue
-      effects.emit({ kind: 'find-addresses', peer: record.peer })
-      lookupCount++
-    }
+    const records = this.membership.members().map(({ record }) => record)
+    const dead = records.filter(({ health, peer }) => health === 'dead' && !transport.isConnected(peer))
+    for (const { peer } of dead.slice(0, FIND_MAX)) effects.emit({ kind: 'find-addresses', peer })
   }
 
   /**
@@ -524,10 +519,6 @@ export class PeerManager implements PeerHealth {
     commit.put(peerKey(peer), encodeKnownPeer(peer, known))
   }
 
-  /**
-   * Executes the actions that `Membership` has requested since the last call, such as sending messages and storing
-   * records.
-   */
   #execute(): void {
     const { outbox, transport, effects, commit, cluster, log } = this.#node
     const output = this.membership.takeEffects()
@@ -537,7 +528,7 @@ export class PeerManager implements PeerHealth {
     this.#requestedMs.clear()
     for (const { kind, record, previous } of output.events) {
       if (kind === 'died') {
-        const atMs = nowMs + DEAD_HANG_UP_PROBES * this.#options.tuning.probeIntervalMs
+        const atMs = nowMs + DEAD_HANG_UP_PROBES * this.#node.options.tuning.probeIntervalMs
         this.#hangUpAtMs.set(record.peer, atMs)
         this.#hangUpTimer.startBy(atMs)
       }

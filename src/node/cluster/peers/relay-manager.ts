@@ -2,7 +2,7 @@ import type { MemberId, PeerId } from '../../../base/index.ts'
 import type { RelayedMember, RouteReport } from '../../../../protocols/cluster/index.ts'
 import { RELAYS_MAX } from '../../../ports/index.ts'
 import type { PeersContext } from './context.ts'
-import type { PeerHealth } from './peer-health.ts'
+import type { PeerManager } from './peer-manager.ts'
 
 /** How often the connections are checked, in ms. The transport does not report that a direct route has appeared. */
 const CHECK_EVERY_MS = 500
@@ -47,7 +47,7 @@ export const spareRelays = (pairs: readonly RelayedPair[]): number =>
  */
 export class RelayManager {
   readonly #node: PeersContext
-  readonly #peers: PeerHealth
+  readonly #peers: PeerManager
   /** The members whose last connection to this node was relayed. */
   #indirect = new Set<MemberId>()
   /** The newest report of each member that has relayed connections, including this node. */
@@ -56,7 +56,7 @@ export class RelayManager {
   #reserveFromMs: number
   #sent = { text: '', atMs: -Infinity }
 
-  constructor(node: PeersContext, peers: PeerHealth) {
+  constructor(node: PeersContext, peers: PeerManager) {
     this.#node = node
     this.#peers = peers
     this.#reserveFromMs = node.turn.nowMs + RESERVE_AFTER_MS

@@ -16,9 +16,7 @@ const RESULT_VALID_MS = 20_000
  * balancer, which leads to another node the next time.
  */
 const SELF_AGAIN_MS = 5000
-/**
- * A message for operators lists at most this many of the seed addresses that one DNS name or LAN discovery returned.
- */
+/** A message for operators lists at most this many of the addresses of one source. */
 const SHOWN_MAX = 8
 
 interface Source {
@@ -28,9 +26,7 @@ interface Source {
   multiaddrs: readonly Multiaddr[]
   /** The time of the last resolution; -Infinity if there was none, or it failed. */
   resolvedMs: number
-  /**
-   * When this source of seed addresses (such as a DNS name) was last queried; Infinity while that query is in flight.
-   */
+  /** When this source was last queried; Infinity while that query is in flight. */
   queriedMs: number
 }
 
@@ -107,10 +103,7 @@ export class SeedResolver {
     )
   }
 
-  /**
-   * Starts to resolve each source of peer addresses (a DNS name or mDNS) that has no query in flight, and was last
-   * queried at least `everyMs` ago.
-   */
+  /** Starts to resolve each source that has no query in flight, and was last queried at least `everyMs` ago. */
   resolve(everyMs: number, nowMs: number): void {
     for (const each of this.#sources) {
       if (nowMs - each.queriedMs < everyMs) continue
@@ -119,10 +112,7 @@ export class SeedResolver {
     }
   }
 
-  /**
-   * Records the result of resolving a DNS name or of an mDNS query, and returns the addresses that are new and worth
-   * dialling.
-   */
+  /** Records the result of resolving a source, and returns the addresses that are new and worth dialling. */
   onResolved(source: AddressSource, { multiaddrs, error }: Resolution, nowMs: number): Multiaddr[] {
     const queried = this.#sources.find((each) => each.source === source)
     if (queried === undefined) return []
