@@ -28,8 +28,8 @@ export const snapshotMutants: readonly Mutant[] = [
       'A snapshot is written over the leftovers of an interrupted installation, so keys that were deleted meanwhile remain.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/integrity/snapshots/snapshot-receiver.ts',
-    find: 'this.#clear(install, 0)',
-    replace: 'this.#clear(install, Infinity)',
+    find: 'this.#clear(install, replica, 0)',
+    replace: 'this.#clear(install, replica, Infinity)',
     scenario: 'new-member-crashes',
     seedsMax: 200
   },
@@ -95,27 +95,8 @@ export const snapshotMutants: readonly Mutant[] = [
     about: 'The installation of a snapshot is not marked on the disk before the old state is cleared.',
     breaks: 'an acknowledged write survives',
     file: 'src/node/integrity/snapshots/snapshot-receiver.ts',
-    find: lines(
-      'commit.put(',
-      '      installingKey(header.partition),',
-      '      encodeInstalling(header.partition, {',
-      '        index: header.lastIndex,',
-      '        term: header.lastTerm,',
-      '        range: replica.machine.slice?.range',
-      '      })',
-      '    )'
-    ),
-    replace: lines(
-      'if (header.lastIndex < 0)',
-      '      commit.put(',
-      '        installingKey(header.partition),',
-      '        encodeInstalling(header.partition, {',
-      '          index: header.lastIndex,',
-      '          term: header.lastTerm,',
-      '          range: replica.machine.slice?.range',
-      '        })',
-      '      )'
-    ),
+    find: 'commit.put(installingKey(partition), encodeInstalling(partition, marker))',
+    replace: 'if (lastIndex < 0) commit.put(installingKey(partition), encodeInstalling(partition, marker))',
     scenario: 'new-member-crashes',
     seedsMax: 500
   },

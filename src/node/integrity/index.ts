@@ -40,7 +40,7 @@ export function createIntegrity(
   const repairs = new RecordRepairer(needs)
   const context = { ...needs, repairs }
   const repair = (key: Uint8Array, reason: string): boolean => repairMetadataRecord({ ...needs, watches }, key, reason)
-  const scrubber = new Scrubber(context, needs.calls, { repair })
+  const scrubber = new Scrubber(context, needs.calls, repair)
   const verifier = new ReplicaVerifier(context, scrubber)
   const snapshots = new SnapshotReceiver(context)
   const reporting = { ...context, scrubber, snapshots }

@@ -4,9 +4,7 @@ import type { RepairContext } from '../context.ts'
 import { holderOf } from './responses.ts'
 import { readCopy } from './record-copies.ts'
 
-/**
- * The maximum number of tracked lost records. Beyond it the oldest is evicted, and is detected again when it is read.
- */
+/** The most lost records that are tracked. Beyond it the oldest is evicted, and is detected again when it is read. */
 const COUNT_MAX = 10_000
 /**
  * `LostRecordRegistry.list` rereads each lost record from the disk, to see whether it is still lost, at most once in

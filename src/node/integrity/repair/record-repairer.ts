@@ -123,10 +123,7 @@ interface Job extends RecordName {
 interface Attempt {
   readonly id: number
   readonly atMs: number
-  /**
-   * Whether this attempt to repair a record queries all members that could have a copy. The first attempt queries only
-   * one.
-   */
+  /** Whether this attempt queries all members that could have a copy. The first attempt queries only one. */
   readonly isComplete: boolean
   readonly silent: Set<MemberId>
   /**
@@ -135,7 +132,7 @@ interface Attempt {
    */
   readonly undecided: Set<MemberId>
   /** A hole that another member has sent. It supplies the record header, if the local record has lost its own. */
-  hole: Uint8Array | undefined
+  hole?: Uint8Array
   /**
    * Copies of the damaged record that members have sent, and that are intact, but cannot be matched with the local
    * record, because its header is lost. One of them may match the header in a member's lost-value placeholder (`hole`).
@@ -285,10 +282,7 @@ export class RecordRepairer implements RecordRepairs {
     this.overflowed.add(job.bucket)
   }
 
-  /**
-   * Begins repair attempts for as many of the `due` jobs as the rate limit allows. Records that a reader waits for come
-   * first.
-   */
+  /** Begins attempts for as many `due` jobs as the rate limit allows, first for those that a reader waits for. */
   #begin(due: readonly Job[], nowMs: number): void {
     const id = this.#nextId++
     const requests = new Map<PeerId, RecordName[]>()
@@ -404,15 +398,7 @@ export class RecordRepairer implements RecordRepairs {
     const isFirst = job.retry.failureCount === 0 && present.length > 1 && job.damage?.sinceIndex !== undefined
     const queried = isFirst ? [present[id % present.length]!] : present
     const silent = new Set(isFirst ? queried : members)
-    job.attempt = {
-      id,
-      atMs: nowMs,
-      isComplete: !isFirst,
-      silent,
-      undecided: new Set(),
-      hole: undefined,
-      unmatched: []
-    }
+    job.attempt = { id, atMs: nowMs, isComplete: !isFirst, silent, undecided: new Set(), unmatched: [] }
     job.retry.recordFailure(nowMs)
     this.#conclude(job)
     return queried.map((member) => cluster.peerOf(member)!)
@@ -511,10 +497,7 @@ export class RecordRepairer implements RecordRepairs {
     return true
   }
 
-  /**
-   * Decides how the repair of a damaged record continues, once all queried members have responded and none had a good
-   * copy.
-   */
+  /** Decides how the repair continues, once all queried members have responded and none had a good copy. */
   #conclude(job: Job): void {
     const { attempt, damage } = job
     if (attempt === undefined || attempt.silent.size > 0) return
@@ -537,9 +520,9 @@ export class RecordRepairer implements RecordRepairs {
       return
     }
     const { remains } = damage
-    const hole = holeFor(this.#storageKey(job), remains)
+    const key = this.#storageKey(job)
+    const hole = holeFor(key, remains)
     if (remains.head === undefined && attempt.hole !== undefined) {
-      const key = this.#storageKey(job)
       const withHead = extractRemains({ key, bytes: attempt.hole, reason: '' })
       this.#write(job, restoreRecord(key, withHead, attempt.unmatched) ?? attempt.hole)
     }
@@ -638,10 +621,7 @@ export class RecordRepairer implements RecordRepairs {
     this.#notifyWaiters(job, resultFor)
   }
 
-  /**
-   * Calls and removes each waiting reader for which `resultFor` returns a result. The callbacks may re-enter this
-   * class.
-   */
+  /** Calls and removes each waiter for which `resultFor` returns a result. The callbacks may re-enter this class. */
   #notifyWaiters(job: Job, resultFor: (waiter: Waiter) => FetchResult | undefined): void {
     const results = job.waiters.map((waiter) => ({ waiter, result: resultFor(waiter) }))
     job.waiters = results.flatMap(({ waiter, result }) => (result === undefined ? [waiter] : []))

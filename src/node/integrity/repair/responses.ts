@@ -32,12 +32,9 @@ export function buildRecordResponse(
   const newest = copyInMemory(node, { bucket, key }) ?? onDisk
   if (onDisk.kind === 'damaged') repairs.reportDamage(bucket, key, onDisk.reason, 'read')
   if (newest.kind === 'failed' && newest.isTransient) return undefined
-  const record =
-    newest.kind === 'record'
-      ? newest.record
-      : newest.kind === 'damaged'
-        ? holeFor(node.doubleBuffer.dataKey(bucket, key), newest.remains)
-        : undefined
+  const placeholder =
+    newest.kind === 'damaged' ? holeFor(node.doubleBuffer.dataKey(bucket, key), newest.remains) : undefined
+  const record = newest.kind === 'record' ? newest.record : placeholder
   const hasOlder = onDisk.kind === 'record' && (record === undefined || Buffer.compare(record, onDisk.record) !== 0)
   const replica = holderOf(node, bucket)
   const term = replica?.serves === true ? replica.group.termAt(replica.group.appliedIndex) : undefined

@@ -211,10 +211,7 @@ export class BucketScan implements SteppedScan {
     this.#owner.onDamage(bucket, key, 'the key index lacked the key', 'repaired')
   }
 
-  /**
-   * The next batch of disk reads for the scrub: the rest of the current bucket, or as many small buckets as fit into
-   * the budget `STEP_COST`.
-   */
+  /** The rest of the current bucket, or as many small buckets as fit into `STEP_COST`. */
   #nextReads(): BucketRead[] {
     const { storedBytes, keyCount: allCount } = this.queue.machine
     const keyCost = COST.record + storedBytes / Math.max(1, allCount)

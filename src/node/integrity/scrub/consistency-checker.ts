@@ -43,9 +43,7 @@ interface Comparison {
  */
 export class ConsistencyChecker {
   readonly #node: IntegrityContext
-  /**
-   * The comparisons of bucket hashes between a partition's replicas that this node tracks, least recently active first.
-   */
+  /** Least recently active first. */
   readonly #comparisons = new Map<string, Comparison>()
   readonly #lastLogged = new WeakMap<RequestQueue, Omit<ComparisonId, 'partition'>>()
 
@@ -69,9 +67,7 @@ export class ConsistencyChecker {
     if (proposal.kind === 'accepted') this.#lastLogged.set(queue, { term: replica.group.term, index: proposal.index })
   }
 
-  /**
-   * Starts collecting hashes for a comparison. Called when this node, as master, applies the comparison's log entry.
-   */
+  /** Starts collecting hashes. Called when this node, as master, applies the comparison's log entry. */
   begin(id: ComparisonId, { replica, machine: { counts } }: RequestQueue, range: BucketRange, nowMs: number): void {
     this.#comparisons.set(textOf(id), {
       bucketCount: range.last - range.first + 1,

@@ -8,10 +8,7 @@ import { DAMAGED, DIFFERS, OWN_RECORDS } from './ledger.ts'
 import type { ScrubLedger } from './ledger.ts'
 
 const LOST = 'no replica has a good copy'
-/**
- * A finding's `reason` is truncated to this many characters, so that the longest list of findings fits into one network
- * frame.
- */
+/** A finding's `reason` is cut to this many characters, so that the longest list of findings fits into a frame. */
 const REASON_LENGTH_MAX = 160
 
 /** The most recent findings of this process's scrubber, for `gokeydb scrub`. */

@@ -123,10 +123,7 @@ export class ScrubLedger {
     this.#timer.startBy(isUrgent ? -Infinity : this.#timer.firedMs + STORE_EVERY_MS, DEFERRABLE)
   }
 
-  /**
-   * Adds the scrub's record of when each bucket was last read, and what was wrong with it, to the next disk batch. Does
-   * nothing if the record has not changed.
-   */
+  /** Adds the ledger to the next disk batch, unless it has not changed. */
   store(): void {
     if (this.#timer.dueMs !== Infinity) this.#store()
   }

@@ -31,9 +31,7 @@ const RESPONSE_MS_MAX = 4000
 const PASSES_MAX = 16
 
 /** The callbacks of `ScrubPassRunner`. `Scrubber` implements this interface. */
-export interface PassListener extends Omit<BucketScanOwner, 'onScanned'> {
-  /** Called when a scan has read all its buckets. */
-  onScanned(scan: BucketScan): void
+export interface PassListener extends BucketScanOwner {
   /**
    * Called with the final result of a scan.
    * @param verdict the result of the comparison with the other replicas, or undefined if there was no comparison
@@ -81,10 +79,7 @@ export class ScrubPassRunner implements BucketScanOwner {
     return [...this.#open].map(({ scan }) => scan)
   }
 
-  /**
-   * Requests that a partition's master start a consistency check, in which all replicas hash a range of buckets and the
-   * hashes are compared. The master may be on this node.
-   */
+  /** Requests a comparison of these buckets from the partition's master, which may be on this node. */
   requestComparison({ replica }: RequestQueue, { range, isExpedited }: Comparing): void {
     const { partition, master, group } = replica
     const wanted = { kind: 'compare-wanted', partition, range, appliedIndex: group.appliedIndex, isExpedited } as const

@@ -152,10 +152,7 @@ export class ScrubPlanner {
     return true
   }
 
-  /**
-   * Whether a replica has to scrub on its own, because its request to compare hashes with the other replicas has timed
-   * out.
-   */
+  /** Whether a replica has to scrub on its own, because its request for a comparison has timed out. */
   isAlone(queue: RequestQueue): boolean {
     return this.#node.turn.nowMs >= (this.#waits.get(queue)?.sinceMs ?? Infinity) + COMPARISON_TIMEOUT_MS
   }
@@ -165,10 +162,7 @@ export class ScrubPlanner {
 export const bytesIn = ({ storedBytes, keyCount, counts }: KvMachine, at: number): number =>
   (storedBytes * counts.keyCountIn(toBucket(at))) / Math.max(1, keyCount)
 
-/**
- * The bucket range to scrub next in one scan: the buckets from `first` on that are due for a scrub, up to an estimated
- * amount of work of about `PASS_COST`.
- */
+/** The buckets from `first` on that are due for a scrub, up to an estimated work of about `PASS_COST`. */
 function rangeFrom(first: number, machine: KvMachine, isDue: (at: number) => boolean): BucketRange {
   const costOf = (at: number): number =>
     COST.read + bytesIn(machine, at) + machine.counts.keyCountIn(toBucket(at)) * COST.record

@@ -7,7 +7,6 @@ import {
   parseMetaKey,
   sequenceOf
 } from '../../../core/disk-format/index.ts'
-import type { MetaKey } from '../../../core/disk-format/index.ts'
 import type { IntegrityContext } from '../context.ts'
 
 /** The components of the node that own its metadata records. */
@@ -21,19 +20,14 @@ export interface RecordOwners extends Pick<IntegrityContext, 'cluster' | 'commit
  * @returns false if neither is possible
  */
 export function repairMetadataRecord(parts: RecordOwners, key: Uint8Array, reason: string): boolean {
-  const { commit, watches } = parts
+  const { cluster, commit, peerManager, replicas, doubleBuffer, watches } = parts
   commit.afterUrgentFlush(() => {})
   if (key[0] === KEY_PREFIX.historyChanges && key.length === historyChangesKey(0).length) {
     watches.dropChunk(sequenceOf(key), reason)
     return true
   }
   const meta = unlessUndecodable(() => parseMetaKey(key)) // the key itself may be damaged
-  return meta !== undefined && repairMeta(parts, meta, key, reason)
-}
-
-function repairMeta(parts: RecordOwners, meta: MetaKey, key: Uint8Array, reason: string): boolean {
-  const { cluster, commit, peerManager, replicas, doubleBuffer, watches } = parts
-  switch (meta.kind) {
+  switch (meta?.kind) {
     case 'node':
     case 'map':
     case 'bootstrap':

@@ -47,15 +47,6 @@ const RUNS_MAX = 16
  */
 export type Verified = 'intact' | 'lost' | 'damaged' | 'interrupted'
 
-/** The callback through which the scrubber has damaged metadata repaired. */
-export interface ScrubHost {
-  /**
-   * Rewrites a damaged metadata record from memory, or drops it.
-   * @returns false if neither is possible
-   */
-  repair(key: Uint8Array, reason: string): boolean
-}
-
 /** A planned resync of a replica whose data differs from the majority's. `sources` are the members with good data. */
 interface PendingResync {
   readonly scan: BucketScan
@@ -66,7 +57,8 @@ interface PendingResync {
 /** Verifies the checksums of all data on this node, and compares the data with the other replicas (`DESIGN.md`). */
 export class Scrubber implements PassListener, MetadataScanOwner {
   readonly #node: IntegrityContext
-  readonly #host: ScrubHost
+  /** See `repairMetadataRecord`. */
+  readonly #repair: (key: Uint8Array, reason: string) => boolean
   readonly #ledger: ScrubLedger
   readonly #throttle: ScrubThrottle
   readonly #passes: ScrubPassRunner
@@ -92,9 +84,9 @@ export class Scrubber implements PassListener, MetadataScanOwner {
   readonly #lookTimer: Timer
   readonly #planTimer: Timer
 
-  constructor(node: IntegrityContext, calls: RpcDispatcher, host: ScrubHost) {
+  constructor(node: IntegrityContext, calls: RpcDispatcher, repair: (key: Uint8Array, reason: string) => boolean) {
     this.#node = node
-    this.#host = host
+    this.#repair = repair
     node.timers.poll(() => {
       if (this.#metadataScan?.isOpen === false && !this.#isVerifyingFiles) this.#endMetadataScan(this.#metadataScan)
     })
@@ -266,10 +258,7 @@ export class Scrubber implements PassListener, MetadataScanOwner {
     this.#throttle.hasClients = this.#node.replicas.queues.backgroundThrottle.hasClients
   }
 
-  /**
-   * Updates `#ledger`, the scrub state of each bucket, with the replicas that were added to or removed from this node,
-   * and with the damage that `RecordRepairer` knows of.
-   */
+  /** Records the replicas that this node has gained or lost, and the damage that `RecordRepairer` knows of. */
   #updateLedger(): void {
     const { replicas, repairs } = this.#node
     const ledger = this.#ledger
@@ -347,8 +336,7 @@ export class Scrubber implements PassListener, MetadataScanOwner {
    */
   #note({ bucket, vote, reason: miscount }: BucketScanResult, outcome: number, isVerdict: boolean): boolean {
     const ledger = this.#ledger
-    if (outcome === OUTCOME.uncompared && vote !== NO_VOTE) ledger.set(bucket, UNCOMPARED, UNCOMPARED)
-    if (outcome === OUTCOME.uncompared && vote === NO_VOTE) ledger.set(bucket, UNCOMPARED, 0)
+    if (outcome === OUTCOME.uncompared) ledger.set(bucket, UNCOMPARED, vote === NO_VOTE ? 0 : UNCOMPARED)
     if (outcome === OUTCOME.agreed) ledger.set(bucket, DIFFERS | OUTVOTED | UNCOMPARED, 0)
     if (outcome !== OUTCOME.outvoted && outcome !== OUTCOME.undecided) return false
     const isNews = !ledger.has(bucket, DIFFERS)
@@ -387,7 +375,7 @@ export class Scrubber implements PassListener, MetadataScanOwner {
   }
 
   onMetadataDamage(key: Uint8Array | undefined, reason: string): void {
-    const isRepaired = key !== undefined && this.#host.repair(key, reason)
+    const isRepaired = key !== undefined && this.#repair(key, reason)
     if (isRepaired) this.#counts.rewritten++
     else this.#ownDamage = this.#newOwnDamage = reason
     this.#ledger.storeSoon()

@@ -8,9 +8,7 @@ import type { Scrubber } from '../scrub/scrubber.ts'
  * requires a valid one, so that the last intact copy is never deleted.
  */
 const VALID_MS = 2000
-/**
- * If a replica's verification found damage, it is repeated after this many ms, but not before the repairs have ended.
- */
+/** A verification that found damage is repeated after this many ms, but not before the repairs have ended. */
 const RETRY_MS = 5000
 
 interface Verification {
@@ -58,8 +56,7 @@ export class ReplicaVerifier {
   /** Called when a snapshot for `to` begins. @returns the function to call once that member has received all of it */
   beginSnapshot(replica: Replica, to: MemberId): () => void {
     const { term } = replica.group
-    const sent = this.#sent.get(replica) ?? new Map<MemberId, Term>()
-    this.#sent.set(replica, sent)
+    const sent = this.#sent.getOrInsert(replica, new Map())
     return () => void sent.set(to, term)
   }
 

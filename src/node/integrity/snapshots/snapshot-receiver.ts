@@ -77,10 +77,7 @@ interface Install {
   arrivedBytes: number
   /** Bytes of records that are not durable yet. */
   unstoredBytes: number
-  /**
-   * The bytes of received snapshot records for which no disk flush has been requested yet. They are part of
-   * `unstoredBytes`.
-   */
+  /** The part of `unstoredBytes` for which no disk flush has been requested yet. */
   gatheredBytes: number
   /** Whether the incoming snapshot stream is paused until some of the records received so far are durable. */
   isPaused: boolean
@@ -99,7 +96,6 @@ interface Install {
 export class SnapshotReceiver {
   readonly #node: IntegrityContext
   readonly #alwaysFitsBytes: number
-  readonly #installsMax: number
   readonly #installs = new Map<number, Install>()
   /**
    * For each replica whose last snapshot did not fit beside its old state, the bytes that were free when that snapshot
@@ -117,10 +113,8 @@ export class SnapshotReceiver {
   #waiting: Array<{ readonly stream: number; readonly peer: PeerId }> = []
 
   constructor(node: IntegrityContext) {
-    const { smallPartitionBytes, snapshotInstallsMax } = node.options.tuning
-    this.#installsMax = snapshotInstallsMax
     this.#node = node
-    this.#alwaysFitsBytes = ALWAYS_FITS_FACTOR * smallPartitionBytes
+    this.#alwaysFitsBytes = ALWAYS_FITS_FACTOR * node.options.tuning.smallPartitionBytes
   }
 
   /** The number of snapshots that are being installed or waiting to be installed. */
@@ -133,12 +127,12 @@ export class SnapshotReceiver {
    * slaves would get no snapshots.
    */
   onOpened(stream: number, peer: PeerId): void {
-    const { cluster, effects } = this.#node
+    const { cluster, effects, options } = this.#node
     if (!cluster.isAccepted(peer) || cluster.memberOf(peer) === undefined) {
       effects.emit({ kind: 'snapshot-close', stream, error: 'the sender is not a member here' })
       return
     }
-    if (this.#installs.size >= this.#installsMax) {
+    if (this.#installs.size >= options.tuning.snapshotInstallsMax) {
       this.#waiting.push({ stream, peer })
       return
     }
@@ -200,25 +194,20 @@ export class SnapshotReceiver {
     assert(header !== undefined && replica !== undefined, 'a snapshot begins with its header')
     switch (completion.kind) {
       case 'old-range-cleared':
-        this.#clear(install, completion.at + 1)
-        return
+        return this.#clear(install, replica, completion.at + 1)
       case 'leftovers-cleared':
         assert(header.slice !== undefined, 'only a partition with buckets has drafts')
-        this.#beginDraft(install, replica, header.slice.range)
-        return
+        return this.#beginDraft(install, replica, header.slice.range)
       case 'disk-filled':
-        this.#abort(install)
-        return
+        if (install.draft !== undefined) this.#tooFewBytes.set(replica, install.freeBytes)
+        return this.#fail(install, 'the disk of this node has no room at the moment')
       case 'records-stored':
-        this.#attempt(install, () => {
-          this.#serve(install, header, replica, nowMs)
-        })
+        return this.#attempt(install, () => this.#serve(install, header, replica, nowMs))
     }
   }
 
   #step(install: Install, frame: SnapshotFrame, nowMs: number): void {
-    if (install.replica?.failure !== undefined)
-      throw new DecodeError(`partition ${install.replica.partition} has ended on this node: ${install.replica.failure}`)
+    if (install.replica?.failure !== undefined) throw new DecodeError(endedText(install.replica))
     if (install.phase === 'header' && frame.kind === 'header') this.#begin(install, frame.header, nowMs)
     else if (install.phase === 'records' && frame.kind === 'records') this.#records(install, frame)
     else if (install.phase === 'records' && frame.kind === 'end') this.#finish(install, frame.recordCount, nowMs)
@@ -226,28 +215,20 @@ export class SnapshotReceiver {
   }
 
   #begin(install: Install, header: SnapshotHeader, nowMs: number): void {
-    const { commit, log } = this.#node
-    const replica = this.#node.replicas.get(header.partition)
-    const member = this.#node.cluster.memberOf(install.peer)
-    if (replica === undefined || member === undefined || header.clusterId !== this.#node.cluster.clusterId) {
-      throw new DecodeError(
-        `this node holds no replica of partition ${header.partition} of cluster ${header.clusterId}`
-      )
-    }
-    for (const other of this.#installs.values()) {
-      if (other.replica === replica) throw new DecodeError(`partition ${header.partition} is being installed already`)
-    }
-    const { slice } = header
+    const { cluster, commit, log, replicas } = this.#node
+    const { partition, slice, clusterId, lastIndex } = header
+    const replica = replicas.get(partition)
+    const member = cluster.memberOf(install.peer)
+    if (replica === undefined || member === undefined || clusterId !== cluster.clusterId)
+      throw new DecodeError(`this node holds no replica of partition ${partition} of cluster ${clusterId}`)
+    if (this.#installs.values().some((other) => other.replica === replica))
+      throw new DecodeError(`partition ${partition} is being installed already`)
     if (
-      (slice === undefined) !== (header.partition === SYSTEM_PARTITION) ||
+      (slice === undefined) !== (partition === SYSTEM_PARTITION) ||
       slice?.range.first !== replica.machine.slice?.range.first
-    ) {
-      throw new DecodeError(`a snapshot of partition ${header.partition} brings other buckets than it can hold`)
-    }
-    const crowded =
-      slice === undefined
-        ? undefined
-        : (this.#checkOverlap(slice.range) ?? this.#node.replicas.bucketConflict(replica, slice.range))
+    )
+      throw new DecodeError(`a snapshot of partition ${partition} brings other buckets than it can hold`)
+    const crowded = slice && (this.#checkOverlap(slice.range) ?? replicas.bucketConflict(replica, slice.range))
     if (crowded !== undefined) throw new DecodeError(crowded)
     const hasOldState = slice !== undefined && replica.hasState && replica.machine.revision > 0
     install.freeBytes = this.#freeBytes
@@ -257,7 +238,7 @@ export class SnapshotReceiver {
         install.freeBytes >= Math.max(slice.sizeBytes, MORE_FREE_SPACE * (this.#tooFewBytes.get(replica) ?? 0)))
     if (slice !== undefined && !keepsState && this.#lacksFreeSpace(replica, slice))
       throw new DecodeError(
-        `the disk of this node has no room for the ${slice.sizeBytes} bytes of partition ${header.partition}`
+        `the disk of this node has no room for the ${slice.sizeBytes} bytes of partition ${partition}`
       )
     // Whether the old data must stay until the snapshot is complete. A sender that has not verified its replica may
     // have undetected damage, and the old data may hold the last good copy of a value.
@@ -265,18 +246,13 @@ export class SnapshotReceiver {
     const { storedKeys } = replica
     if (!keepsState && storedKeys === 'state') replica.writer.store() // see `#replaceOld`
     if (!replica.lifecycle.offerSnapshot(member, header, keepsState || mustStay, nowMs))
-      throw new DecodeError(`partition ${header.partition} needs no snapshot as of ${header.lastIndex}`)
+      throw new DecodeError(`partition ${partition} needs no snapshot as of ${lastIndex}`)
     if (mustStay && !keepsState) throw new DecodeError(SNAPSHOT_NOT_VERIFIED)
     install.header = header
     install.replica = replica
     replica.isReceiving = true
     install.phase = 'clearing'
-    log.info('installing a snapshot', {
-      partition: header.partition,
-      from: install.peer,
-      lastIndex: header.lastIndex,
-      keyCount: header.keyCount
-    })
+    log.info('installing a snapshot', { partition, from: install.peer, lastIndex, keyCount: header.keyCount })
     if (keepsState) {
       replica.machine.installer.beginInstall(header, true)
       this.#beginDraft(install, replica, slice.range)
@@ -285,25 +261,17 @@ export class SnapshotReceiver {
     if (hasOldState)
       log.warn(
         'the disk has no free space for the old and the new state of a partition: the old one is deleted first',
-        { partition: header.partition, sizeBytes: slice.sizeBytes }
+        { partition, sizeBytes: slice.sizeBytes }
       )
     if (slice !== undefined) {
-      this.#node.replicas.splitAndMerge.freeBuckets(replica.partition, slice.range)
-      this.#node.replicas.splitAndMerge.keepSplitOff(replica.partition, slice.range.last, storedKeys)
+      replicas.splitAndMerge.freeBuckets(replica.partition, slice.range)
+      replicas.splitAndMerge.keepSplitOff(replica.partition, slice.range.last, storedKeys)
     }
     replica.lifecycle.forgetState()
     replica.machine.installer.beginInstall(header, false)
-    commit.put(
-      installingKey(header.partition),
-      encodeInstalling(header.partition, {
-        index: header.lastIndex,
-        term: header.lastTerm,
-        range: replica.machine.slice?.range
-      })
-    )
-    commit.afterUrgentFlush(() => {
-      this.#clear(install, 0)
-    })
+    const marker = { index: lastIndex, term: header.lastTerm, range: replica.machine.slice?.range }
+    commit.put(installingKey(partition), encodeInstalling(partition, marker))
+    commit.afterUrgentFlush(() => this.#clear(install, replica, 0))
   }
 
   /** The replicas with keys in these buckets. Some may be other partitions', if this node has missed a merge. */
@@ -338,9 +306,7 @@ export class SnapshotReceiver {
     )
   }
 
-  /**
-   * Begins to write an incoming snapshot as a draft. First waits until the data of any earlier draft has been deleted.
-   */
+  /** Begins to write an incoming snapshot as a draft, once the data of any earlier draft has been deleted. */
   #beginDraft(install: Install, replica: Replica, range: BucketRange): void {
     const { doubleBuffer } = this.#node
     if (install.phase === 'abandoned') {
@@ -376,12 +342,6 @@ export class SnapshotReceiver {
     else this.#inNextTurn({ kind: 'disk-filled', stream: install.stream })
   }
 
-  #abort(install: Install): void {
-    if (install.draft !== undefined && install.replica !== undefined)
-      this.#tooFewBytes.set(install.replica, install.freeBytes)
-    this.#fail(install, 'the disk of this node has no room at the moment')
-  }
-
   #inNextTurn(completion: InstallCompletion): void {
     this.#node.turn.input({ kind: 'work-done', completion })
   }
@@ -396,21 +356,11 @@ export class SnapshotReceiver {
     return undefined
   }
 
-  #clear(install: Install, at: number): void {
-    if (install.phase === 'abandoned') {
-      this.#forget(install, 'it ended while the old state was being cleared')
-      return
-    }
-    const { replica } = install
-    if (replica?.failure !== undefined) {
-      // The replica has stopped, so stop deleting its old data: its buckets may belong to another partition by now.
-      this.#fail(install, `partition ${replica.partition} has ended on this node: ${replica.failure}`)
-      return
-    }
-    const range =
-      replica === undefined
-        ? undefined
-        : clearedRanges(replica.partition, replica.machine.slice?.range, this.#node.doubleBuffer.now)[at]
+  #clear(install: Install, replica: Replica, at: number): void {
+    if (install.phase === 'abandoned') return this.#forget(install, 'it ended while the old state was being cleared')
+    // If the replica has stopped, stop deleting its old data: its buckets may belong to another partition by now.
+    if (replica.failure !== undefined) return this.#fail(install, endedText(replica))
+    const range = clearedRanges(replica.partition, replica.machine.slice?.range, this.#node.doubleBuffer.now)[at]
     if (range === undefined) {
       install.phase = 'records'
       this.#next(install)
@@ -514,31 +464,25 @@ export class SnapshotReceiver {
    * that says that it is incomplete.
    */
   #serve(install: Install, header: SnapshotHeader, replica: Replica, nowMs: number): void {
-    const { commit, effects } = this.#node
-    if (replica.failure !== undefined)
-      throw new DecodeError(`partition ${replica.partition} has ended on this node: ${replica.failure}`)
+    const { commit, effects, log, repairs } = this.#node
+    const { partition, lastIndex } = header
+    if (replica.failure !== undefined) throw new DecodeError(endedText(replica))
     replica.machine.installer.checkInstall(header)
     if (install.draft !== undefined) this.#replaceOld(install, install.draft, header, replica, nowMs)
     else if (!replica.group.agreesWith(header))
-      throw new DecodeError(
-        `a snapshot contradicts the committed entry ${header.lastIndex} of partition ${replica.partition}`
-      )
+      throw new DecodeError(`a snapshot contradicts the committed entry ${lastIndex} of partition ${partition}`)
     replica.machine.installer.finishInstall()
     replica.lifecycle.snapshotInstalled(header, nowMs)
     replica.isReceiving = false
     this.#tooFewBytes.delete(replica)
     this.#furthestBytes.delete(replica)
-    commit.delete(installingKey(header.partition))
+    commit.delete(installingKey(partition))
     commit.afterUrgentFlush(() => {
       this.#end(install)
       effects.emit({ kind: 'snapshot-close', stream: install.stream, error: undefined })
       for (const { bucket, key } of install.holes)
-        this.#node.repairs.reportDamage(bucket, key, 'a snapshot came without this value', 'snapshot')
-      this.#node.log.info('installed a snapshot', {
-        partition: header.partition,
-        lastIndex: header.lastIndex,
-        records: install.recordCount
-      })
+        repairs.reportDamage(bucket, key, 'a snapshot came without this value', 'snapshot')
+      log.info('installed a snapshot', { partition, lastIndex, records: install.recordCount })
     })
   }
 
@@ -549,11 +493,12 @@ export class SnapshotReceiver {
    */
   #replaceOld(install: Install, draft: BucketRange, header: SnapshotHeader, replica: Replica, nowMs: number): void {
     const { replicas, doubleBuffer } = this.#node
+    const { partition, lastIndex } = header
     const range = header.slice?.range ?? draft
     const both = coveringRange(replica, range)
     const crowded =
       both.last > draft.last
-        ? `partition ${replica.partition} has got other buckets meanwhile`
+        ? `partition ${partition} has got other buckets meanwhile`
         : replicas.bucketConflict(replica, range)
     if (crowded !== undefined) throw new DecodeError(crowded)
     const { storedKeys } = replica
@@ -561,15 +506,9 @@ export class SnapshotReceiver {
     // other partitions, so their latest values must be stored.
     if (storedKeys === 'state') replica.writer.store()
     if (!replica.lifecycle.abandonState(header, nowMs))
-      throw new DecodeError(
-        `partition ${replica.partition} does not need the snapshot as of ${header.lastIndex} any more`
-      )
-    replicas.splitAndMerge.freeBuckets(replica.partition, range)
-    doubleBuffer.replace(
-      replica.partition,
-      both,
-      replicas.splitAndMerge.keepSplitOff(replica.partition, range.last, storedKeys)
-    )
+      throw new DecodeError(`partition ${partition} does not need the snapshot as of ${lastIndex} any more`)
+    replicas.splitAndMerge.freeBuckets(partition, range)
+    doubleBuffer.replace(partition, both, replicas.splitAndMerge.keepSplitOff(partition, range.last, storedKeys))
     install.draft = undefined
   }
 
@@ -586,18 +525,15 @@ export class SnapshotReceiver {
 
   #forget(install: Install, reason: string): void {
     this.#end(install)
-    if (install.replica === undefined) return
-    install.replica.isReceiving = false
-    if (install.draft !== undefined) {
-      install.replica.machine.installer.endInstall()
-      this.#node.doubleBuffer.drop(install.replica.partition)
+    const { replica, draft, peer } = install
+    if (replica === undefined) return
+    replica.isReceiving = false
+    if (draft !== undefined) {
+      replica.machine.installer.endInstall()
+      this.#node.doubleBuffer.drop(replica.partition)
     }
-    this.#node.log.warn('a snapshot was not installed', {
-      partition: install.replica.partition,
-      from: install.peer,
-      reason
-    })
-    install.replica.lifecycle.snapshotFailed()
+    this.#node.log.warn('a snapshot was not installed', { partition: replica.partition, from: peer, reason })
+    replica.lifecycle.snapshotFailed()
   }
 }
 
@@ -608,3 +544,6 @@ export class SnapshotReceiver {
 function coveringRange({ machine: { slice } }: Replica, { first, last }: BucketRange): BucketRange {
   return { first, last: toBucket(Math.max(last, slice?.range.last ?? last)) }
 }
+
+const endedText = ({ partition, failure }: Replica): string =>
+  `partition ${partition} has ended on this node: ${failure}`

@@ -77,28 +77,22 @@ export async function* snapshotFrames(
       revision: state.revision,
       keyCount: state.keyCount,
       configuration: configurationAt(state.appliedIndex),
-      slice:
-        slice === undefined
-          ? undefined
-          : {
-              range: slice.range,
-              sizeBytes: slice.sizeBytes,
-              sealed: slice.sealed,
-              mapEpoch: slice.mapEpoch,
-              ...(slice.catalog && { catalog: slice.catalog })
-            }
+      slice: slice && {
+        range: slice.range,
+        sizeBytes: slice.sizeBytes,
+        sealed: slice.sealed,
+        mapEpoch: slice.mapEpoch,
+        ...(slice.catalog && { catalog: slice.catalog })
+      }
     }
     yield encodeSnapshotFrame({ kind: 'header', header })
     let recordCount = 0
     let keyCount = 0
     let records: SnapshotRecord[] = []
     let bytes = 0
-    const sides = disk.get(sidesKey())
-    for (const range of stateRanges(
-      from.partition,
-      slice?.range,
-      sides === undefined ? ALL_FRONT : decodeSides(sides)
-    )) {
+    const storedSides = disk.get(sidesKey())
+    const sides = storedSides === undefined ? ALL_FRONT : decodeSides(storedSides)
+    for (const range of stateRanges(from.partition, slice?.range, sides)) {
       for await (const entries of disk.range(range, READ_BYTES_TARGET, true)) {
         const reason = error()
         if (reason !== undefined) throw new Error(reason)
@@ -212,9 +206,7 @@ export class SnapshotSender {
     this.#verified = verified
   }
 
-  /**
-   * Sends a member the state of a partition, unless a snapshot of the partition is already being sent to that member.
-   */
+  /** Sends a member the state of a partition, unless it is already being sent there. */
   send(partition: PartitionId, to: MemberId): void {
     const { cluster, replicas, commit, disk, effects, repairs, turn } = this.#node
     const replica = replicas.get(partition)
@@ -241,8 +233,7 @@ export class SnapshotSender {
     // An undefined `progress` means that a snapshot is already being sent to this member. The Raft group repeats its
     // request after a timeout, and a large snapshot takes longer than that.
     if (progress === undefined) return
-    const receivers = this.#receivers.get(partition) ?? new Set()
-    this.#receivers.set(partition, receivers.add(to))
+    this.#receivers.getOrInsert(partition, new Set()).add(to)
     const transfer = ++this.#lastTransfer
     this.#transfers.set(transfer, { replica, to, peer, onDelivered: this.#verified.beginSnapshot(replica, to) })
     const isDiskFilling = monitorFreeSpace(commit)
@@ -275,12 +266,8 @@ export class SnapshotSender {
     const ended = this.#transfers.get(transfer)
     if (ended === undefined) return
     this.#transfers.delete(transfer)
-    const {
-      replica,
-      replica: { partition },
-      to,
-      peer
-    } = ended
+    const { replica, to, peer } = ended
+    const { partition } = replica
     if (error === undefined) ended.onDelivered()
     else this.#node.log.warn('a snapshot was not delivered', { partition, to: peer, reason: error })
     const receivers = this.#receivers.get(partition)
