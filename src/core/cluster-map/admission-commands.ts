@@ -16,23 +16,8 @@ export const NEW_INVITE_ADVICE = 'run "gokeydb invite" on a member, and "gokeydb
 export const NO_INVITE_TEXT = `the cluster admits only invited nodes: ${NEW_INVITE_ADVICE}`
 export const REVOKED_TEXT = `this node was revoked; to use its machine again, move its data directory away, ${NEW_INVITE_ADVICE}`
 
-export function applyAdmissionCommand(map: ClusterMap, command: AdmissionCommand): MapStep {
+export function applyAddInvite(map: ClusterMap, { key, expiresAtMs, createdAtMs }: Command<'add-invite'>): MapStep {
   const { admission = OPEN } = map
-  switch (command.kind) {
-    case 'add-invite':
-      return addInvite(map, admission, command)
-    case 'cancel-invites':
-      return cancelInvites(map, admission, command)
-    case 'revoke-node':
-      return revokeNode(map, admission, command)
-  }
-}
-
-function addInvite(
-  map: ClusterMap,
-  admission: MapAdmission,
-  { key, expiresAtMs, createdAtMs }: Command<'add-invite'>
-): MapStep {
   if (admission.invites.some((invite) => invite.key === key)) return unchanged(map)
   const kept = admission.invites.filter((invite) => invite.expiresAtMs > createdAtMs)
   if (kept.length >= INVITE_COUNT_MAX)
@@ -53,11 +38,8 @@ function addInvite(
 const cancelled = (invites: readonly MapInvite[]): MapInvite[] =>
   invites.map((invite) => (invite.state === 'unused' ? { ...invite, state: 'cancelled' } : invite))
 
-function cancelInvites(
-  map: ClusterMap,
-  admission: MapAdmission,
-  { epoch, reopens }: Command<'cancel-invites'>
-): MapStep {
+export function applyCancelInvites(map: ClusterMap, { epoch, reopens }: Command<'cancel-invites'>): MapStep {
+  const { admission = OPEN } = map
   const { closedEpoch, invites } = admission
   if (closedEpoch === undefined || (!reopens && invites.every(({ state }) => state !== 'unused'))) return unchanged(map)
   if (epoch < closedEpoch) return reject(map, 'outdated', 'a node was invited or revoked at the same time; try again')
@@ -70,11 +52,8 @@ function cancelInvites(
  * Revokes a peer, cancels all unused invites, and closes the cluster to uninvited nodes. Blocking the peer id alone
  * would not keep a stolen machine out: it knows the secret, can make a new identity, and may have made invites.
  */
-function revokeNode(
-  map: ClusterMap,
-  { invites, revoked }: MapAdmission,
-  { peer, force }: Command<'revoke-node'>
-): MapStep {
+export function applyRevokeNode(map: ClusterMap, { peer, force }: Command<'revoke-node'>): MapStep {
+  const { invites, revoked } = map.admission ?? OPEN
   if (isRevoked(map, peer)) return unchanged(map)
   const member = memberByPeer(map, peer)
   const lost = member === undefined || force ? unchanged(map) : applyLose(map, member.id)

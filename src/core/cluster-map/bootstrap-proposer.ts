@@ -140,8 +140,7 @@ function resendProposals(setup: BootstrapSetup, state: BootstrapState, phase: Pr
   if (nowMs < phase.resendAtMs) return bootstrapOrWait(setup, state, phase, nowMs)
   const unacknowledged = [...phase.introduced].filter(([name, peer]) => phase.acceptances.get(name) !== peer)
   const next = bootstrapOrWait(setup, state, { ...phase, resendAtMs: nowMs + PROPOSAL_RETRY_MS }, nowMs)
-  if (isSettled(next.state.phase)) return next
-  if (unacknowledged.length === 0) return next
+  if (isSettled(next.state.phase) || unacknowledged.length === 0) return next
   const proposals = unacknowledged.map(([, peer]) => propose(setup, phase, peer))
   return { state: next.state, effects: [{ kind: 'persist', record: state.record }, ...proposals, ...next.effects] }
 }
@@ -194,14 +193,11 @@ function contend(state: BootstrapState, peer: PeerId, contender: ClusterId): Boo
  * the other cluster.
  */
 function supersede(setup: BootstrapSetup, state: BootstrapState, peer: PeerId, accepted: ClusterId): BootstrapStep {
-  const {
-    state: { record, phase },
-    effects
-  } = contend(state, peer, accepted)
-  if (phase.kind !== 'proposing' || phase.clusterId === accepted || phase.promised.get(peer) === accepted)
-    return { state: { record, phase }, effects }
+  const step = contend(state, peer, accepted)
+  const { record, phase } = step.state
+  if (phase.kind !== 'proposing' || phase.clusterId === accepted || phase.promised.get(peer) === accepted) return step
   const next: Proposing = { ...phase, promised: new Map([...phase.promised, [peer, accepted]]) }
-  return { state: { record, phase: next }, effects: [...effects, propose(setup, next, peer)] }
+  return { state: { record, phase: next }, effects: [...step.effects, propose(setup, next, peer)] }
 }
 
 /** Adds a name and its peer. Any earlier entry with the same name or the same peer is removed. */

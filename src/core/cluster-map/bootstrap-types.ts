@@ -137,44 +137,30 @@ export interface BootstrapState {
 /**
  * An event for the bootstrap state machine (`stepBootstrap`). `name` is the name that the peer sent in its handshake.
  */
-export type BootstrapInput =
-  | ExpectingInput
-  | {
-      readonly kind: 'hello'
-      readonly peer: PeerId
-      readonly name: NodeName
-      readonly clusterName: string
-      readonly clusterId: ClusterId | undefined
-    }
+export type BootstrapInput = ExpectingInput | (Sender & PeerInput) | { readonly kind: 'tick' }
+
+type Sender = Pick<BootstrapNode, 'peer' | 'name'>
+
+type PeerInput =
+  | { readonly kind: 'hello'; readonly clusterName: string; readonly clusterId: ClusterId | undefined }
   | {
       readonly kind: 'proposal'
-      readonly peer: PeerId
-      readonly name: NodeName
       readonly clusterId: ClusterId
       readonly configuration: string
       readonly supersedes: ClusterId | undefined
     }
-  | {
-      readonly kind: 'acceptance'
-      readonly peer: PeerId
-      readonly name: NodeName
-      readonly clusterId: ClusterId
-      readonly zones?: GivenZones
-    }
+  | { readonly kind: 'acceptance'; readonly clusterId: ClusterId; readonly zones?: GivenZones }
   /**
    * A peer has rejected this node. `isBootstrapped` is true if the peer is a member of cluster `clusterId`, as opposed
    * to having only accepted the proposal to form it.
    */
   | {
       readonly kind: 'rejection'
-      readonly peer: PeerId
-      readonly name: NodeName
       readonly code: RejectionCode
       readonly clusterId: ClusterId | undefined
       readonly isBootstrapped?: boolean
     }
-  | { readonly kind: 'map'; readonly peer: PeerId; readonly name: NodeName; readonly map: ClusterMap }
-  | { readonly kind: 'tick' }
+  | { readonly kind: 'map'; readonly map: ClusterMap }
 
 /**
  * An action that the caller of the bootstrap state machine has to execute. The order matters: the message of a `send`,

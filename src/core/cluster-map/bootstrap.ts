@@ -1,6 +1,5 @@
 import { assert, unreachable, type ClusterId, type PeerId } from '../../base/index.ts'
 import { validateClusterMap, type RejectionCode } from '../../../protocols/cluster/index.ts'
-import type { BootstrapRecord } from '../../../protocols/disk/index.ts'
 import { reject, requestMap, send } from './bootstrap-effects.ts'
 import { INITIAL_EXPECTING_PHASE, stepExpecting } from './bootstrap-expected.ts'
 import { describeDifference } from './bootstrap-report.ts'
@@ -38,6 +37,12 @@ export function startBootstrap(setup: BootstrapSetup, stored: StoredBootstrapSta
   if (role === 'joiner') return at({ kind: 'joining' })
   const isAlone = role === 'lone' || (role === 'first-listed' && names.length === 1)
   if (promise !== undefined && (role === 'named' || isAlone)) return at({ kind: 'promised', clusterId: promise })
+  if (isAlone) {
+    const clusterId = record.proposed ?? setup.freshClusterId
+    const [bound, zones] = [new Map([[ownName, ownPeer]]), new Map([[ownName, setup.ownZones]])]
+    const map = createInitialMap({ ...setup, clusterId, bound, zones })
+    return { state: { record, phase: { kind: 'member', clusterId } }, effects: [{ kind: 'bootstrap', map }] }
+  }
   switch (role) {
     case 'expecting':
       // In an earlier start with a configuration file, this node may have promised to join a cluster that another node
@@ -49,26 +54,12 @@ export function startBootstrap(setup: BootstrapSetup, stored: StoredBootstrapSta
       )
     case 'named':
       return at({ kind: 'waiting' })
-    case 'lone':
-      return bootstrapAlone(setup, record)
     case 'first-listed':
-      if (isAlone) return bootstrapAlone(setup, record)
       return record.proposed === undefined
         ? at({ kind: 'waiting' })
         : { state: beginProposing(record, record.proposed, nowMs), effects: [] }
     default:
       return unreachable(role)
-  }
-
-  function bootstrapAlone(plan: BootstrapSetup, promises: BootstrapRecord): BootstrapStep {
-    const clusterId = promises.proposed ?? plan.freshClusterId
-    const map = createInitialMap({
-      ...plan,
-      clusterId,
-      bound: new Map([[ownName, ownPeer]]),
-      zones: new Map([[ownName, plan.ownZones]])
-    })
-    return { state: { record: promises, phase: { kind: 'member', clusterId } }, effects: [{ kind: 'bootstrap', map }] }
   }
 }
 
@@ -259,15 +250,8 @@ function handleMap(setup: BootstrapSetup, state: BootstrapState, { peer, map }: 
     state.phase.kind === 'gathering' ||
     map.clusterId === state.record.contender ||
     known.some((name) => memberByName(map, name) !== undefined)
-  if (!isExpected)
-    return rejected(
-      reject(
-        peer,
-        'configuration_differs',
-        `the map of cluster ${map.clusterId} does not name ${known.join(', ')}`,
-        own
-      )
-    )
+  const reason = `the map of cluster ${map.clusterId} does not name ${known.join(', ')}`
+  if (!isExpected) return rejected(reject(peer, 'configuration_differs', reason, own))
   return {
     state: { record: state.record, phase: { kind: 'member', clusterId: map.clusterId } },
     effects: [{ kind: 'adopt', map }]

@@ -1,7 +1,6 @@
 import { toBucket, toEpoch } from '../../base/index.ts'
 import type { MemberId } from '../../base/index.ts'
 import {
-  validateClusterMap,
   PARTITION_REPLICA_COUNT_MAX,
   PLACED_BY_FILE,
   type ClusterMap,
@@ -13,7 +12,7 @@ import {
 } from '../../../protocols/cluster/index.ts'
 import { hasSameReplicas } from './group-roles.ts'
 import { memberById, partitionById } from './lookup.ts'
-import { changed, reject, unchanged, type MapStep } from './map-step.ts'
+import { changed, ifValid, reject, type MapStep, unchanged } from './map-step.ts'
 import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember } from './member-steps.ts'
 import { desiredShapeOf, goalOf, isInConfiguredGroup, runningPlan } from './plan-commands.ts'
 
@@ -67,16 +66,13 @@ export function applyLose(map: ClusterMap, id: MemberId): MapStep {
   })
 }
 
-/** Replaces each lost member in a list by its successor, or drops it if it has none. */
-type Replacer = (ids: readonly MemberId[]) => MemberId[]
-
 /**
  * Returns a function that replaces each lost member in a list by its successor, or drops it if it has none.
  * @param successors for each lost member, the new member that takes over its name, or undefined if there is none
  */
 const replacer =
-  (successors: ReadonlyMap<MemberId, MemberId | undefined>): Replacer =>
-  (ids) =>
+  (successors: ReadonlyMap<MemberId, MemberId | undefined>) =>
+  (ids: readonly MemberId[]): MemberId[] =>
     ids.flatMap((id) => (successors.has(id) ? (successors.get(id) ?? []) : [id]))
 
 /**
@@ -175,7 +171,7 @@ export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapSte
   })
   // If the remaining members are too few to hold the replicas, the members that were leaving the cluster have to stay.
   const cancelsLeaves = first.leaving || remaining.length < map.replicaCount
-  const { map: recovered, outcome } = changed(
+  const step = changed(
     { ...map, epoch: toEpoch(map.epoch + EPOCHS_AHEAD) },
     {
       members: cancelsLeaves ? members.map((member) => (member.leaving ? stayingMember(member) : member)) : members,
@@ -189,8 +185,7 @@ export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapSte
       )
     }
   )
-  const error = validateClusterMap(recovered)
-  return error === undefined ? { map: recovered, outcome } : reject(map, 'placement_impossible', error)
+  return ifValid(map, step)
 }
 
 /**
@@ -200,19 +195,14 @@ export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapSte
  */
 function dividePartitions({ partitions, partitionIdMax }: ClusterMap, groups: Recover['groups']): MapPartition[] {
   return partitions.flatMap((partition): MapPartition[] => {
-    const {
-      id,
-      range: { first, last },
-      replicas
-    } = partition
+    const { id, replicas } = partition
+    const { first, last } = partition.range
     const at = groups.findIndex((group) => group.partition === id)
     const keptLast = groups[at]?.recovery.lastBucket ?? last
     if (keptLast >= last) return [partition]
     const divided = [{ ...partition, range: { first, last: keptLast } }]
-    for (const {
-      partition: newId,
-      recovery: { member, lastBucket = last }
-    } of groups.slice(at + 1)) {
+    for (const { partition: newId, recovery } of groups.slice(at + 1)) {
+      const { member, lastBucket = last } = recovery
       const before = divided[divided.length - 1]?.range.last ?? last
       if (newId <= partitionIdMax || before >= last) break
       divided.push({

@@ -5,18 +5,16 @@ import {
   type Epoch,
   type Generation,
   type MemberId,
-  type NodeName,
-  type PartitionId
+  type NodeName
 } from '../../base/index.ts'
 import {
   MAP_MEMBER_COUNT_MAX,
   PLACED_BY_FILE,
-  validateClusterMap,
   type ClusterMap,
   type MapCommand,
   type MapMember
 } from '../../../protocols/cluster/index.ts'
-import { applyAdmissionCommand, withInviteUsed } from './admission-commands.ts'
+import { applyAddInvite, applyCancelInvites, applyRevokeNode, withInviteUsed } from './admission-commands.ts'
 import { isSameList } from './group-roles.ts'
 import {
   findPartition,
@@ -28,10 +26,10 @@ import {
   memberByPeer
 } from './lookup.ts'
 import { applyLose, applyRecover, replacedPlan } from './lost-members.ts'
-import { changed, reject, unchanged, type MapStep } from './map-step.ts'
+import { changed, ifValid, reject, type MapStep, unchanged } from './map-step.ts'
 import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember, zonesOf } from './member-steps.ts'
 import { applyCancel, applyFinish, applyScale } from './plan-commands.ts'
-import { applyDecision, applyMerged, applySeal, applySplit, isMerging } from './slice-commands.ts'
+import { applyDecision, applyMerged, applySeal, applySplit, changePartition, isMerging } from './slice-commands.ts'
 import { applyScriptCommand } from './script-commands.ts'
 import { applyAddToken, applyRevokeToken } from './token-commands.ts'
 import { applyZone } from './zones.ts'
@@ -58,7 +56,7 @@ export function applyMapCommand(map: ClusterMap, command: MapCommand): MapStep {
     case 'zone':
       return applyZone(map, command)
     case 'place':
-      return applyPlace(map, command.partition, command.from, command.to)
+      return applyPlace(map, command)
     case 'leave':
       return applyLeave(map, command.member, command.generation)
     case 'lose':
@@ -97,9 +95,11 @@ export function applyMapCommand(map: ClusterMap, command: MapCommand): MapStep {
     case 'revoke-token':
       return applyRevokeToken(map, command.hash)
     case 'add-invite':
+      return applyAddInvite(map, command)
     case 'cancel-invites':
+      return applyCancelInvites(map, command)
     case 'revoke-node':
-      return applyAdmissionCommand(map, command)
+      return applyRevokeNode(map, command)
   }
 }
 
@@ -161,12 +161,7 @@ function formerName(map: ClusterMap, { id, name }: MapMember): NodeName {
   }
 }
 
-function applyPlace(
-  map: ClusterMap,
-  partition: PartitionId,
-  from: readonly MemberId[],
-  to: readonly MemberId[]
-): MapStep {
+function applyPlace(map: ClusterMap, { partition, from, to }: MapCommand & { readonly kind: 'place' }): MapStep {
   const placed = findPartition(map, partition)
   const position = placed?.position
   const present = partition === SYSTEM_PARTITION ? map.systemVoters : placed?.replicas
@@ -180,14 +175,11 @@ function applyPlace(
     (id) => !present.includes(id) && (memberById(map, id)?.peer === undefined || memberById(map, id)?.leaving === true)
   )
   if (absent !== undefined) return reject(map, 'placement_impossible', `member ${absent} has not joined or is leaving`)
-  const step =
-    position === undefined
-      ? changed(map, { systemVoters: [...to] })
-      : changed(map, {
-          partitions: map.partitions.map((each, at) => (at === position ? { ...each, replicas: [...to] } : each))
-        })
-  const error = validateClusterMap(step.map)
-  return error === undefined ? step : reject(map, 'placement_impossible', error)
+  const replicas = [...to]
+  return ifValid(
+    map,
+    position === undefined ? changed(map, { systemVoters: replicas }) : changePartition(map, position, { replicas })
+  )
 }
 
 /**

@@ -1,4 +1,5 @@
 import { toEpoch } from '../../base/index.ts'
+import { validateClusterMap } from '../../../protocols/cluster/index.ts'
 import type { ClusterMap, RejectionCode } from '../../../protocols/cluster/index.ts'
 
 export type MapOutcome =
@@ -24,4 +25,10 @@ export const unchanged = (map: ClusterMap): MapStep => ({ map, outcome: 'unchang
 
 export function reject(map: ClusterMap, rejected: RejectionCode, reason: string): MapStep {
   return { map, outcome: { rejected, reason } }
+}
+
+/** Returns `step` if the map that it leads to is valid. Otherwise it rejects the command, and keeps `map`. */
+export function ifValid(map: ClusterMap, step: MapStep): MapStep {
+  const error = validateClusterMap(step.map)
+  return error === undefined ? step : reject(map, 'placement_impossible', error)
 }

@@ -1,6 +1,6 @@
 import { toEpoch, toMemberId } from '../../base/index.ts'
 import type { Epoch, MemberId, NodeName, PartitionSetting } from '../../base/index.ts'
-import { validateClusterMap, PLACED_BY_FILE } from '../../../protocols/cluster/index.ts'
+import { PLACED_BY_FILE } from '../../../protocols/cluster/index.ts'
 import type {
   ClusterMap,
   ClusterShape,
@@ -11,7 +11,7 @@ import type {
 } from '../../../protocols/cluster/index.ts'
 import { isSameList } from './group-roles.ts'
 import { memberByName } from './lookup.ts'
-import { changed, reject, unchanged } from './map-step.ts'
+import { changed, ifValid, reject, unchanged } from './map-step.ts'
 import type { MapStep } from './map-step.ts'
 
 /** The plan that is in progress, if any. */
@@ -110,9 +110,7 @@ function beginPlan(map: ClusterMap, command: Scale): MapStep {
     reason: '',
     ...(command.isAutomatic === true ? { isAutomatic: true } : {})
   }
-  const step = changed(map, { members, memberIdMax, replicaCount, plan })
-  const error = validateClusterMap(step.map)
-  return error === undefined ? step : reject(map, 'placement_impossible', error)
+  return ifValid(map, changed(map, { members, memberIdMax, replicaCount, plan }))
 }
 
 function withNames(map: ClusterMap, names: readonly NodeName[]): Pick<ClusterMap, 'members' | 'memberIdMax'> {

@@ -20,6 +20,7 @@ import {
   requestsOf,
   SETTING_NAMES,
   valuesOf,
+  withAccepted,
   withRequest
 } from './settings.ts'
 
@@ -212,16 +213,7 @@ export function recordScale(
     if (setting !== 'partitions' && placement === undefined) continue
     const newest = newestRequest(requests, setting)
     if (newest?.state === 'accepted' && newest.source === source && newest.value === values[setting]) continue
-    requests = withRequest(requests, {
-      setting,
-      value: values[setting],
-      source,
-      node,
-      state: 'accepted',
-      epoch: after.epoch,
-      leaving: [],
-      missing: []
-    })
+    requests = withAccepted(requests, { setting, value: values[setting], source, node, epoch: after.epoch })
   }
   return requests === known ? undefined : requests
 }

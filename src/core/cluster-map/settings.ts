@@ -135,16 +135,7 @@ export function requestsOf(map: ClusterMap): readonly SettingRequest[] {
     if (followedRequest(requests, setting)?.value === values[setting]) continue
     const source = unrecordedSource(map, setting)
     const epoch = source === 'bootstrap' ? toEpoch(1) : (map.plan?.epoch ?? toEpoch(1))
-    requests = withRequest(requests, {
-      setting,
-      value: values[setting],
-      source,
-      node: undefined,
-      state: 'accepted',
-      epoch,
-      leaving: [],
-      missing: []
-    })
+    requests = withAccepted(requests, { setting, value: values[setting], source, node: undefined, epoch })
   }
   return requests
 }
@@ -188,6 +179,12 @@ export function withRequest(requests: readonly SettingRequest[], request: Settin
   const dropped = same.find((each) => !kept.includes(each))
   return all.filter((each) => each !== dropped)
 }
+
+/** Appends a request that is accepted from the start. */
+export const withAccepted = (
+  requests: readonly SettingRequest[],
+  request: Omit<SettingRequest, 'state' | 'leaving' | 'missing'>
+): readonly SettingRequest[] => withRequest(requests, { ...request, state: 'accepted', leaving: [], missing: [] })
 
 /** Names a request for operators, such as `"nodes: 8" from the file of node2`. */
 export const describeRequest = (request: SettingRequest): string => `"${request.value}" from ${describeSource(request)}`

@@ -116,7 +116,7 @@ export function applyMerged(map: ClusterMap, id: PartitionId, epoch: Epoch): Map
   return changed(map, { partitions })
 }
 
-function changePartition(map: ClusterMap, position: number, change: Partial<MapPartition>): MapStep {
+export function changePartition(map: ClusterMap, position: number, change: Partial<MapPartition>): MapStep {
   return changed(map, {
     partitions: map.partitions.map((each, at) => (at === position ? { ...each, ...change } : each))
   })
