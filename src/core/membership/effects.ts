@@ -63,74 +63,60 @@ export const noMembershipEffects: MembershipEffects = Object.freeze({
   conflict: undefined
 })
 
+const emptyCollection = () => ({
+  sends: new Array<MembershipEffects['sends'][number]>(),
+  events: new Array<MembershipEvent>(),
+  peerReports: new Array<MembershipEffects['peerReports'][number]>(),
+  remember: new Map<PeerId, MemberRecord>(),
+  forget: new Set<PeerId>(),
+  reachedIndirectly: new Array<PeerId>(),
+  conflict: undefined as IdentityConflict | undefined
+})
+
 /** Collects effects between two calls of `take`. */
 export class MembershipEffectCollector {
-  #isEmpty = true
-  #sends: Array<{ to: PeerId; message: MembershipMessage }> = []
-  #events: MembershipEvent[] = []
-  #peerReports: Array<{ peer: PeerId; epoch: Epoch; durableBatch: BatchNumber }> = []
-  #remember = new Map<PeerId, MemberRecord>()
-  #forget = new Set<PeerId>()
-  #reachedIndirectly: PeerId[] = []
-  #conflict: IdentityConflict | undefined
+  /** Undefined while there are none. */
+  #collected: ReturnType<typeof emptyCollection> | undefined
+
+  get #open(): ReturnType<typeof emptyCollection> {
+    return (this.#collected ??= emptyCollection())
+  }
 
   send(to: PeerId, message: MembershipMessage): void {
-    this.#isEmpty = false
-    this.#sends.push({ to, message })
+    this.#open.sends.push({ to, message })
   }
 
   event(kind: MembershipEventKind, record: MemberRecord, previous: MemberRecord | undefined): void {
-    this.#isEmpty = false
-    this.#events.push({ kind, record, previous })
+    this.#open.events.push({ kind, record, previous })
   }
 
   peerReport(peer: PeerId, epoch: Epoch, durableBatch: BatchNumber): void {
-    this.#isEmpty = false
-    this.#peerReports.push({ peer, epoch, durableBatch })
+    this.#open.peerReports.push({ peer, epoch, durableBatch })
   }
 
   remember(record: MemberRecord): void {
-    this.#isEmpty = false
-    this.#forget.delete(record.peer)
-    this.#remember.set(record.peer, asRemembered(record))
+    this.#open.forget.delete(record.peer)
+    this.#open.remember.set(record.peer, asRemembered(record))
   }
 
   forget(peer: PeerId): void {
-    this.#isEmpty = false
-    this.#remember.delete(peer)
-    this.#forget.add(peer)
+    this.#open.remember.delete(peer)
+    this.#open.forget.add(peer)
   }
 
   reachedIndirectly(peer: PeerId): void {
-    this.#isEmpty = false
-    this.#reachedIndirectly.push(peer)
+    this.#open.reachedIndirectly.push(peer)
   }
 
   conflict(conflict: IdentityConflict): void {
-    this.#isEmpty = false
-    this.#conflict ??= conflict
+    this.#open.conflict ??= conflict
   }
 
   take(): MembershipEffects {
-    if (this.#isEmpty) return noMembershipEffects
-    this.#isEmpty = true
-    const effects = {
-      sends: this.#sends,
-      events: this.#events,
-      peerReports: this.#peerReports,
-      remember: [...this.#remember.values()],
-      forget: [...this.#forget],
-      reachedIndirectly: this.#reachedIndirectly,
-      conflict: this.#conflict
-    }
-    this.#sends = []
-    this.#events = []
-    this.#peerReports = []
-    this.#remember = new Map()
-    this.#forget = new Set()
-    this.#reachedIndirectly = []
-    this.#conflict = undefined
-    return effects
+    const collected = this.#collected
+    if (collected === undefined) return noMembershipEffects
+    this.#collected = undefined
+    return { ...collected, remember: [...collected.remember.values()], forget: [...collected.forget] }
   }
 }
 

@@ -12,10 +12,6 @@ export class LocalHealth {
     this.#max = max
   }
 
-  /**
-   * This node's local health score (Lifeguard), from 0 (healthy) to the configured maximum. A higher score suggests
-   * that the node itself is slow.
-   */
   get score(): number {
     return this.#score
   }

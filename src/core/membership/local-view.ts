@@ -75,10 +75,7 @@ export class LocalView {
     this.#signatures = parts.signatures
   }
 
-  /**
-   * Number of received statements without a valid signature of the member that they are about. At most 4 are counted
-   * per message.
-   */
+  /** Received statements without a valid signature: at most `UNSIGNED_PER_MESSAGE_MAX` per message. */
   get unsignedCount(): number {
     return this.#unsignedCount
   }

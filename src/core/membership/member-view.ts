@@ -25,10 +25,3 @@ export const viewOf = ({ record, sinceMs, rttMs }: Member): MemberView => ({
   rttMs,
   localHealth: undefined
 })
-
-export const ownView = (record: MemberRecord, sinceMs: number, localHealth: number): MemberView => ({
-  record,
-  sinceMs,
-  rttMs: undefined,
-  localHealth
-})

@@ -7,7 +7,7 @@ import { MembershipEffectCollector } from './effects.ts'
 import type { MembershipEffects } from './effects.ts'
 import { CORRECTIONS_PER_GOSSIP_MAX, MEMBERS_MAX, UPDATES_PER_MESSAGE_MAX, isPlausible } from './limits.ts'
 import { LocalHealth } from './local-health.ts'
-import { ownView, viewOf } from './member-view.ts'
+import { viewOf } from './member-view.ts'
 import type { MemberView } from './member-view.ts'
 import { validateMembershipOptions, retransmitLimit } from './options.ts'
 import type { MembershipOptions } from './options.ts'
@@ -228,7 +228,7 @@ export class Membership {
 
   /** Sets the epoch and the newest durable disk batch that this node reports in its probes and responses. */
   setReportedState(state: { readonly epoch: Epoch; readonly durableBatch: BatchNumber }): void {
-    this.#sender.setReportedState(state)
+    this.#sender.reported = state
   }
 
   /**
@@ -299,7 +299,7 @@ export class Membership {
   }
 
   get #ownView(): MemberView {
-    return ownView(this.#own.record, this.#ownSinceMs, this.localHealth)
+    return { record: this.#own.record, sinceMs: this.#ownSinceMs, rttMs: undefined, localHealth: this.localHealth }
   }
 
   /** The number of alive and suspect members, including this node until it leaves. */

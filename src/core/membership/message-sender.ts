@@ -1,5 +1,5 @@
 import { toBatchNumber, toEpoch } from '../../base/index.ts'
-import type { BatchNumber, Epoch, PeerId } from '../../base/index.ts'
+import type { PeerId } from '../../base/index.ts'
 import type { MemberRecord, ProbeHeader } from '../../../protocols/membership/index.ts'
 import { buildDigest, requestForNewer, recordsNewerThan } from './anti-entropy.ts'
 import type { Digest } from './anti-entropy.ts'
@@ -17,21 +17,13 @@ export class MessageSender {
   readonly #options: MembershipOptions
   readonly #effects: MembershipEffectCollector
   #sequence = 0
-  #epoch: Epoch = toEpoch(0)
-  #durableBatch: BatchNumber = toBatchNumber(0)
+  /** What this node reports in its probes and responses: its epoch, and the number of its last fsynced disk batch. */
+  reported = { epoch: toEpoch(0), durableBatch: toBatchNumber(0) }
 
   constructor(view: LocalView, options: MembershipOptions, effects: MembershipEffectCollector) {
     this.#view = view
     this.#options = options
     this.#effects = effects
-  }
-
-  /**
-   * Sets what this node reports in its probes and responses: its epoch, and the number of its last fsynced disk batch.
-   */
-  setReportedState(state: { readonly epoch: Epoch; readonly durableBatch: BatchNumber }): void {
-    this.#epoch = state.epoch
-    this.#durableBatch = state.durableBatch
   }
 
   /**
@@ -89,7 +81,8 @@ export class MessageSender {
   }
 
   #header(to: PeerId, sequence: number, about?: PeerId): ProbeHeader {
-    return { sequence, epoch: this.#epoch, durableBatch: this.#durableBatch, updates: this.#updates(to, about) }
+    const { epoch, durableBatch } = this.reported
+    return { sequence, epoch, durableBatch, updates: this.#updates(to, about) }
   }
 
   /**

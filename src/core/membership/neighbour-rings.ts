@@ -77,9 +77,7 @@ export class NeighbourRings {
   }
 
   neighbours(): Set<PeerId> {
-    const neighbours = new Set<PeerId>()
-    for (const peer of this.#nearest) if (peer !== undefined) neighbours.add(peer)
-    return neighbours
+    return new Set(this.#nearest.filter((peer) => peer !== undefined))
   }
 
   #offer(slot: number, peer: PeerId, distance: number): boolean {

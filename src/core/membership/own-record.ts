@@ -1,6 +1,6 @@
 import { assert, toIncarnation } from '../../base/index.ts'
 import type { Generation, Multiaddr, NodeName, PeerId, Signatures } from '../../base/index.ts'
-import type { MemberHealth, MemberRecord } from '../../../protocols/membership/index.ts'
+import type { MemberRecord } from '../../../protocols/membership/index.ts'
 import { INCARNATION_LEAP_MAX, announceable, isPlausible } from './limits.ts'
 import { compareStatements, isSameAnnouncement, isSameContent } from './precedence.ts'
 import { signRecord } from './signatures.ts'
@@ -120,7 +120,7 @@ export class OwnMemberRecord {
     this.#record = signRecord({ ...this.#record, health: 'left' }, this.#signatures)
   }
 
-  #raise(accused: number, change: { multiaddrs?: readonly Multiaddr[]; http?: string; health?: MemberHealth }): void {
+  #raise(accused: number, change: Partial<MemberRecord>): void {
     const own = this.#record
     this.#record = signRecord(
       { ...own, ...change, incarnation: toIncarnation(Math.max(own.incarnation, accused) + 1) },

@@ -48,7 +48,6 @@ export class ViewExchange {
     this.#nextSyncMs = nowMs + random.between(1, options.syncIntervalMs)
   }
 
-  /** The number of peers with which this node has yet to complete its first exchange of views. */
   get pendingCount(): number {
     return this.#pending.size
   }
