@@ -25,9 +25,7 @@ const TOPIC_BYTES = 5 * 1024
 interface Feed {
   readonly target: WatchTarget
   readonly entries: Set<TopicEntry>
-  /**
-   * The receiver of events from the watch that feeds these keyspace notifications. Undefined while no watch is open.
-   */
+  /** Undefined while no watch is open. */
   reader: WatchReader | undefined
   /** The position in the stream of key changes at which the previous watch ended. The next watch resumes there. */
   position: string | undefined
@@ -134,13 +132,11 @@ export class KeyspaceNotifier {
   }
 
   #findStartingFeeds(topics: readonly Topic[]): Feed[] {
-    const feeds: Feed[] = []
-    for (const topic of topics) {
+    return topics.flatMap((topic) => {
       const keys = this.#keysOf(topic)
       const feed = keys !== undefined && this.#isOn(keys) ? this.#feeds.get(nameOf(keys.target)) : undefined
-      if (feed?.hasBegun === false) feeds.push(feed)
-    }
-    return feeds
+      return feed?.hasBegun === false ? feed : []
+    })
   }
 
   #serve(entry: TopicEntry, { target }: NotifiedKeys, isOn: boolean): void {

@@ -1,5 +1,5 @@
 import type { PeerId } from '../../../base/index.ts'
-import { holdersOf } from '../../../core/cluster-map/index.ts'
+import { holdersOf, memberPeers } from '../../../core/cluster-map/index.ts'
 import type { StoreContext } from '../context.ts'
 import type { GapNotifier } from './gap-notifier.ts'
 import type { ReliableLink } from './link.ts'
@@ -60,9 +60,7 @@ export class OutageTracker {
    */
   update(nowMs: number): void {
     const { cluster, options } = this.#node
-    const peers = (cluster.map?.members ?? []).flatMap(({ peer }) =>
-      peer === undefined || peer === options.peer ? [] : peer
-    )
+    const peers = memberPeers(cluster.map).filter((peer) => peer !== options.peer)
     for (const peer of peers) if (this.#isUnreachable(peer)) this.noteLoss(peer, this.#linkTo(peer))
     this.#detectIsolation(peers, nowMs)
     for (const [peer, outage] of this.#outages) {

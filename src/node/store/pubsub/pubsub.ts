@@ -68,9 +68,7 @@ export class PubSub implements PubSubApi {
   readonly #subscriptions: SubscriptionRegistry
   readonly notifications: KeyspaceNotifier
   #waiters: Waiter[] = []
-  /**
-   * The earliest deadline of the calls that wait for other nodes (`#waiters`), or 0 if one of them has no deadline yet.
-   */
+  /** The earliest deadline of `#waiters`, or 0 if one of them has no deadline yet. */
   #waitersDueMs = Infinity
 
   constructor(node: StoreContext, watches: WatchService) {

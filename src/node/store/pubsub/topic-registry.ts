@@ -17,10 +17,10 @@ export class TopicEntry {
   countByPeer: Map<PeerId, number> | undefined
   remoteCount = 0
 
-  constructor({ kind, name }: Topic) {
+  constructor({ kind, name }: Topic, key: string) {
     // Copy the name: a view would keep the whole request or frame in memory.
     this.topic = { kind, name: asBuffer(new Uint8Array(name)) }
-    this.key = keyOf(name)
+    this.key = key
     this.glob = kind === 'pattern' ? new Glob(name) : undefined
   }
 
@@ -71,12 +71,7 @@ export class TopicRegistry {
 
   /** Returns the topic's entry, creating it if needed. The caller must add a subscriber or release the entry. */
   open(topic: Topic): TopicEntry {
-    let entry = this.get(topic)
-    if (entry === undefined) {
-      entry = new TopicEntry(topic)
-      this.#byKind[topic.kind].set(entry.key, entry)
-    }
-    return entry
+    return this.#byKind[topic.kind].getOrInsertComputed(keyOf(topic.name), (key) => new TopicEntry(topic, key))
   }
 
   /** Forgets the entry if it has no subscriber. */

@@ -56,18 +56,13 @@ export type PullTarget = Pick<PullRequest, 'bucket' | 'after' | 'range'>
 export class ChangeHistoryPull {
   readonly wanted: PullTarget
   readonly done: (result: PullResult) => void
-  /**
-   * The id of the request in flight for a watch's changes. 0 during the pause after all nodes were tried and before
-   * they are tried again.
-   */
+  /** The id of the request in flight. 0 during the pause between two passes over the nodes. */
   id = 0
   peer: PeerId | undefined
   sentMs = 0
   dueMs = 0
   arrivedBytes = 0
-  /**
-   * A pull tries the nodes one after another, repeatedly. These are the nodes that it has queried in the current pass.
-   */
+  /** The nodes that it has queried in the current pass over all nodes. */
   queried: PeerId[] = []
   /**
    * Whether a replica has reported that it no longer has the requested changes. The nodes are queried one after
@@ -75,10 +70,7 @@ export class ChangeHistoryPull {
    */
   isForgotten = false
   wasForgotten = false
-  /**
-   * A pull tries the nodes one after another. This is true if one of them has not responded in the current pass. That
-   * node may still have the changes.
-   */
+  /** Whether a node has not responded in the current pass. That node may still have the changes. */
   isAnySilent = false
   /**
    * The time since which this request for changes has had no response from a replica that knows a master. Infinity if
@@ -170,16 +162,10 @@ export class ChangeHistoryClient {
   onResponse(from: PeerId, response: PullResponse): void {
     const pull = this.#byId.get(response.id)
     if (pull?.peer !== from) return
-    if (response.kind === 'pull-rejected') {
-      this.#skipPeer(pull, response.reason)
-      return
-    }
+    if (response.kind === 'pull-rejected') return this.#skipPeer(pull, response.reason)
     const { span } = response
     const { bucket, after } = pull.wanted
-    if (span.after !== after || !hasBucket(span.range, bucket)) {
-      this.#skipPeer(pull, 'elsewhere')
-      return
-    }
+    if (span.after !== after || !hasBucket(span.range, bucket)) return this.#skipPeer(pull, 'elsewhere')
     // If the response had no changes, forget which node sent it, so that this node's own replica is tried first next
     // time: this node may have got a replica by then, or its replica may have caught up.
     if (from === this.#self || (span.upTo === after && pull.unavailableSinceMs === Infinity))
@@ -222,10 +208,7 @@ export class ChangeHistoryClient {
     }
   }
 
-  /**
-   * The next node to query for the changes that a `ChangeHistoryPull` wants, or undefined if all candidates are already
-   * in `queried`.
-   */
+  /** The next node to query, or undefined if all candidates are already in `queried`. */
   #next({ wanted, queried, isForgotten }: ChangeHistoryPull): PeerId | undefined {
     const { cluster, transport } = this.#node
     if (!queried.includes(this.#self)) return this.#self
@@ -271,9 +254,7 @@ export class ChangeHistoryClient {
   }
 
   #fail(pull: ChangeHistoryPull): void {
-    const {
-      cluster: { map }
-    } = this.#node
+    const { map } = this.#node.cluster
     const partition = map && partitionAt(map, pull.wanted.bucket)
     const absent = partition === undefined ? [] : this.#locations.absentNamesOf(partition.id)
     const reason = `no replica with a master was found for ${PULL_TIMEOUT_MS / 1000} s${absent.length === 0 ? '' : `, and ${absent.join(', ')} cannot be reached`}`

@@ -7,6 +7,7 @@ import type { StoreContext } from '../context.ts'
 import type { ChangeHistory } from './change-history.ts'
 import { contains, overlaps } from './ranges.ts'
 import type { WatchedBuckets } from './watched-buckets.ts'
+import { addCount } from './counts.ts'
 
 /**
  * The timeout of a long poll for key changes (a pull), in ms. After this time it gets a response even if nothing has
@@ -136,9 +137,7 @@ export class ChangeHistoryServer {
   }
 
   #send({ from, request: { id } }: WaitingPull, found: ChangeSpan | PullRejection): void {
-    const count = (this.#countByPeer.get(from) ?? 1) - 1
-    if (count === 0) this.#countByPeer.delete(from)
-    else this.#countByPeer.set(from, count)
+    addCount(this.#countByPeer, from, -1)
     this.#transmit(
       from,
       typeof found === 'string' ? { kind: 'pull-rejected', id, reason: found } : { kind: 'pulled', id, span: found }
@@ -161,10 +160,8 @@ export class ChangeHistoryServer {
     { from, request: { recoveryCount, bucket, after, range }, dueMs }: WaitingPull,
     nowMs: number
   ): ChangeSpan | PullRejection | undefined {
-    const {
-      cluster: { map },
-      replicas
-    } = this.#node
+    const { cluster, replicas } = this.#node
+    const { map } = cluster
     if (map === undefined || recoveryCountOf(map) !== recoveryCount) return 'elsewhere'
     const queue = replicas.queueAt(bucket)
     const machine = queue?.replica.serves === true ? queue.machine : undefined

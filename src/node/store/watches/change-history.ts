@@ -159,15 +159,8 @@ export class ChangeHistory {
     const sequence = this.#nextSequence++
     const record = encodeHistoryChanges(sequence, open)
     const sizeBytes = record.reduce((sum, { length }) => sum + length, 0)
-    const chunk: Chunk = {
-      sequence,
-      recoveryCount: this.#recoveryCount,
-      range: open.range,
-      after: open.after,
-      upTo: open.upTo,
-      sizeBytes,
-      record
-    }
+    const { range, after, upTo } = open
+    const chunk: Chunk = { sequence, recoveryCount: this.#recoveryCount, range, after, upTo, sizeBytes, record }
     this.#chunks.push(chunk)
     this.#bytes += chargedBytes(chunk)
     if (commit.freeSpace !== 'ample') {

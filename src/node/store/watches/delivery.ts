@@ -126,9 +126,7 @@ class SharedEventFactory {
 
   #keyChange(change: Change, { withPrevious }: Watch): KeyChange {
     const known = withPrevious ? this.#withPrevious : this.#plain
-    const keyChange = known.get(change) ?? toKeyChange(change, withPrevious)
-    known.set(change, keyChange)
-    return keyChange
+    return known.get(change) ?? known.getOrInsert(change, toKeyChange(change, withPrevious))
   }
 
   /**
@@ -137,14 +135,10 @@ class SharedEventFactory {
    * has a `SharedEventFactory` to itself.
    */
   #shared({ scope, stage }: Watch): Shared {
-    let shared = this.#byScope.get(scope)
-    if (shared === undefined) {
-      shared = {
-        position: stage === 'resetting' ? undefined : encodeShortPosition(this.#position, scope, this.#timeline)
-      }
-      this.#byScope.set(scope, shared)
-    }
-    return shared
+    const shared = this.#byScope.get(scope)
+    if (shared !== undefined) return shared
+    const position = stage === 'resetting' ? undefined : encodeShortPosition(this.#position, scope, this.#timeline)
+    return this.#byScope.getOrInsert(scope, { position })
   }
 }
 

@@ -17,7 +17,7 @@ interface Round {
   /** For each bucket whose revision has been read: how many buckets its partition had at that time. */
   readonly widths: Map<Bucket, number>
   openCount: number
-  failure: KvErrorDetail | undefined
+  failure?: KvErrorDetail
 }
 
 /**
@@ -54,13 +54,7 @@ export class HeadRevisionReader {
     for (const [scope, callbacks] of this.#waiting) {
       if (this.#rounds.has(scope)) continue
       this.#waiting.delete(scope)
-      this.#rounds.set(scope, {
-        position: new Position(scope),
-        callbacks,
-        widths: new Map(),
-        openCount: 0,
-        failure: undefined
-      })
+      this.#rounds.set(scope, { position: new Position(scope), callbacks, widths: new Map(), openCount: 0 })
     }
     const reads = new Map<PartitionId, { readonly bucket: Bucket; readonly rounds: Round[] }>()
     for (const round of this.#rounds.values()) {
@@ -68,9 +62,8 @@ export class HeadRevisionReader {
       for (const bucket of round.position.scope.buckets) {
         if (round.position.at(bucket) !== UNKNOWN) continue
         const { id } = partitionAt(map, bucket)
-        const read = reads.get(id) ?? { bucket, rounds: [] }
+        const read = reads.get(id) ?? reads.getOrInsert(id, { bucket, rounds: [] })
         if (read.rounds.at(-1) === round) continue
-        reads.set(id, read)
         read.rounds.push(round)
         round.openCount++
       }

@@ -9,6 +9,7 @@ import type { ChangeHistoryPull, PullResult, ChangeHistoryClient } from './chang
 import { contains, rangeOf } from './ranges.ts'
 import { TargetIndex } from './targets.ts'
 import type { Watch } from './watch.ts'
+import { addCount } from './counts.ts'
 
 /**
  * A range of buckets whose changes the live feed fetches with one request (`pull`), because they are believed to be one
@@ -55,9 +56,7 @@ export class LiveFeed {
   readonly #owner: LiveFeedOwner
   readonly #watchCounts = new Map<BucketSet, number>()
   readonly #scopeCounts = new Uint32Array(BUCKET_COUNT)
-  /**
-   * The bucket ranges that are being followed, each with its own request for changes (a lane). The ranges are disjoint.
-   */
+  /** Their ranges are disjoint. */
   readonly #lanes = new Set<Lane>()
   #isPlanned = true
 
@@ -71,20 +70,13 @@ export class LiveFeed {
    * included yet, the feed starts at the revision given in `head`.
    */
   follow(scope: BucketSet, head: Position): void {
-    const count = this.#watchCounts.get(scope) ?? 0
-    this.#watchCounts.set(scope, count + 1)
-    if (count > 0) return
+    if (addCount(this.#watchCounts, scope, 1) > 1) return
     for (const bucket of scope.buckets) if (this.#count(bucket, 1) === 1) this.position.set(bucket, head.at(bucket))
     this.#isPlanned = false
   }
 
   unfollow(scope: BucketSet): void {
-    const count = (this.#watchCounts.get(scope) ?? 1) - 1
-    if (count > 0) {
-      this.#watchCounts.set(scope, count)
-      return
-    }
-    this.#watchCounts.delete(scope)
+    if (addCount(this.#watchCounts, scope, -1) > 0) return
     for (const bucket of scope.buckets) if (this.#count(bucket, -1) === 0) this.position.set(bucket, UNKNOWN)
   }
 
@@ -136,10 +128,7 @@ export class LiveFeed {
     this.#lanes.delete(lane)
   }
 
-  /**
-   * Starts to fetch the changes of the buckets `first` to `last`, with one request at a time for the whole range (a
-   * `Lane`). Does nothing if the range is empty or nobody watches it.
-   */
+  /** Opens a lane for the buckets `first` to `last`, unless the range is empty or nobody watches it. */
   #open(first: number, last: number): void {
     if (first > last) return
     const lane: Lane = { range: rangeOf(first, last), pull: undefined }
@@ -186,10 +175,7 @@ export class LiveFeed {
     else this.#open(lane.range.first, lane.range.last)
   }
 
-  /**
-   * After a split or merge, adjusts a lane to the partition's new bucket range. A lane is a bucket range for which the
-   * feed keeps one request for changes open.
-   */
+  /** After a split or merge, adjusts a lane to the partition's new bucket range. */
   #rebuildLanes(lane: BucketRange, partition: BucketRange): void {
     let [first, last] = [Math.max(lane.first, partition.first), Math.min(lane.last, partition.last)]
     for (const other of contains(lane, partition) ? [] : this.#lanes) {

@@ -1,5 +1,5 @@
 /** A watch's progress: for each of its buckets, the revision up to which all changes were delivered. */
-import { BUCKET_COUNT, DecodeError, Reader, toBucket, Writer } from '../../../base/index.ts'
+import { BUCKET_COUNT, DecodeError, Reader, shorten, toBucket, Writer } from '../../../base/index.ts'
 import type { Bucket, BucketRange, ClusterId, KvErrorDetail } from '../../../base/index.ts'
 import { crc32 } from '../../../core/disk-format/index.ts'
 
@@ -101,10 +101,7 @@ export class Position {
     this.#update(range, (before) => (before === UNKNOWN ? before : Math.max(before, revision)))
   }
 
-  /**
-   * A watch's position holds one revision per bucket. Returns the bucket in this range whose revision is the lowest
-   * (the first such bucket), or undefined if no revision in the range is known.
-   */
+  /** The first bucket in this range with the lowest revision, or undefined if no revision in it is known. */
   lowest({ first, last }: BucketRange): Bucket | undefined {
     let found: Bucket | undefined
     let lowest = Infinity
@@ -207,10 +204,7 @@ export function encodeShortPosition(position: Position, scope: BucketSet, timeli
   return writer.length > bytesMax ? undefined : toText(writer)
 }
 
-/**
- * Encodes a watch's position, which is a revision for each watched bucket. Stops early, leaving the encoding
- * incomplete, once it has written more than `bytesMax`.
- */
+/** Stops early, leaving the encoding incomplete, once it has written more than `bytesMax`. */
 function writePosition(
   position: Position,
   scope: BucketSet,
@@ -250,7 +244,7 @@ export function decodePosition(text: string, scope: BucketSet, timeline: Timelin
   const reject = (reason: string): KvErrorDetail => ({
     code: 'bad_request',
     field: 'since',
-    reason: `${JSON.stringify(text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX)}…` : text)} ${reason}`
+    reason: `${JSON.stringify(shorten(text, SHOWN_LENGTH_MAX))} ${reason}`
   })
   if (/^\d+$/.test(text) && Number.isSafeInteger(Number(text))) {
     if (scope.buckets.length === 1) return new Position(scope, () => Number(text))

@@ -5,6 +5,7 @@ import { bucketOf, tagBucket } from '../../../core/placement/index.ts'
 import { KEY_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.ts'
 import { validateDatabase, WATCH_TARGET_COUNT_MAX } from '../../../ports/index.ts'
 import type { WatchTarget } from '../../../ports/index.ts'
+import { addCount } from './counts.ts'
 
 /**
  * A watch target that matches changes to every key of every database, but not the events for clearing a database. Only
@@ -84,15 +85,10 @@ export class TargetIndex<Item extends { readonly targets: readonly Target[] }> {
 
   add(item: Item): void {
     for (const { database, kind, text } of item.targets) {
-      const index = this.#databases.get(database) ?? new KeyPrefixIndex()
-      this.#databases.set(database, index)
+      const index = this.#databases.getOrInsertComputed(database, () => new KeyPrefixIndex())
       index.items.add(item)
-      const items = index[kind].get(text)
-      if (items !== undefined) items.add(item)
-      else {
-        index[kind].set(text, new Set([item]))
-        if (kind === 'prefix') index.prefixLengths.set(text.length, (index.prefixLengths.get(text.length) ?? 0) + 1)
-      }
+      if (kind === 'prefix' && !index.prefix.has(text)) addCount(index.prefixLengths, text.length, 1)
+      index[kind].getOrInsertComputed(text, () => new Set()).add(item)
     }
   }
 
@@ -105,10 +101,7 @@ export class TargetIndex<Item extends { readonly targets: readonly Target[] }> {
       if (index.items.size === 0) this.#databases.delete(database)
       if (items.size > 0) continue
       index[kind].delete(text)
-      if (kind === 'key') continue
-      const count = (index.prefixLengths.get(text.length) ?? 1) - 1
-      if (count === 0) index.prefixLengths.delete(text.length)
-      else index.prefixLengths.set(text.length, count)
+      if (kind === 'prefix') addCount(index.prefixLengths, text.length, -1)
     }
   }
 

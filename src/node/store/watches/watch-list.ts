@@ -71,10 +71,9 @@ export class WatchList {
     if (!this.#bytes.take(request.requester?.client ?? this.#own, bytesOf(targets)))
       return overloaded(`it has ${this.size} watches`)
     const own = scopeOf(targets)
-    const group = this.#groups.get(nameOf(own)) ?? { scope: own, watches: new Set(), markAtMs }
+    const group = this.#groups.getOrInsert(nameOf(own), { scope: own, watches: new Set(), markAtMs })
     const watch = new Watch(request, targets, group.scope, new ReaderQueue(reader, this.queued))
     group.watches.add(watch)
-    this.#groups.set(nameOf(own), group)
     this.#byReader.set(reader, watch)
     return watch
   }

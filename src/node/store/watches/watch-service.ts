@@ -1,5 +1,5 @@
 import { NO_CLUSTER_MAP } from '../../../base/index.ts'
-import type { Bucket, BucketRange, KvErrorDetail, PartitionId, PeerId } from '../../../base/index.ts'
+import type { Bucket, BucketRange, PartitionId, PeerId } from '../../../base/index.ts'
 import { partitionAt, recoveryCountOf } from '../../../core/cluster-map/index.ts'
 import type { ClusterMap } from '../../../../protocols/cluster/index.ts'
 import type { ChangeSpan, WatchMessage } from '../../../../protocols/kv/index.ts'
@@ -122,15 +122,13 @@ export class WatchService implements ChangeListener, OwnWatches {
         else this.#watches.cancel(call.reader)
         return
       }
-      const rejection = this.#checkAdmission() ?? (isOwn ? undefined : this.#node.duplicateClusters.conflict)
-      if (rejection === undefined) this.#watches.start(call.request, call.reader, this.#node.turn.nowMs, isOwn)
-      else rejectCall(call, rejection)
+      const { turn, duplicateClusters } = this.#node
+      const conflict = isOwn ? undefined : duplicateClusters.conflict
+      if (turn.isStopping) rejectCall(call, { code: 'stopping' })
+      else if (this.#map === undefined) rejectCall(call, NO_CLUSTER_MAP)
+      else if (conflict !== undefined) rejectCall(call, conflict)
+      else this.#watches.start(call.request, call.reader, turn.nowMs, isOwn)
     })
-  }
-
-  #checkAdmission(): KvErrorDetail | undefined {
-    if (this.#node.turn.isStopping) return { code: 'stopping' }
-    return this.#map === undefined ? NO_CLUSTER_MAP : undefined
   }
 
   /** Handles a watch-related message from another node, or from this one. */
