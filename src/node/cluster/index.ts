@@ -39,7 +39,7 @@ export type { MapWatchRegistry } from './map-watch-registry.ts'
 export { AvailabilityTracker } from './peers/availability-tracker.ts'
 export { absentNames, type MemberHealth } from './peers/member-health.ts'
 export { buildMembershipOptions } from './peers/membership-options.ts'
-export type { PeerManager as PeerHealth } from './peers/peer-manager.ts'
+export type { PeerManager } from './peers/peer-manager.ts'
 export { spareRelays, type RelayedPair } from './peers/relay-manager.ts'
 
 export interface ClusterParts extends Pick<ReplicaEvents, 'sendToMember' | 'isMajorityPresent' | 'replicasMayStart'> {

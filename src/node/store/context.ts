@@ -1,4 +1,4 @@
-import type { ClusterParts, PeerHealth } from '../cluster/index.ts'
+import type { ClusterParts, PeerManager } from '../cluster/index.ts'
 import type { Environment } from '../environment.ts'
 import type { PartitionParts, RecordRepairs } from '../partitions/index.ts'
 
@@ -8,6 +8,6 @@ export interface StoreContext
     Environment,
     PartitionParts,
     Pick<ClusterParts, 'time' | 'outbox' | 'cluster' | 'health' | 'duplicateClusters'> {
-  readonly peerManager: PeerHealth
+  readonly peerManager: PeerManager
   readonly repairs: RecordRepairs
 }

@@ -1,6 +1,6 @@
 import type { MemberId, PartitionId, PeerId } from '../../../base/index.ts'
 import { partitionById } from '../../../core/cluster-map/index.ts'
-import type { ClusterView, PeerHealth } from '../../cluster/index.ts'
+import type { ClusterView, PeerManager } from '../../cluster/index.ts'
 import { absentNames } from '../../cluster/index.ts'
 import type { ReplicaLocations } from './forwarded-request-tracker.ts'
 
@@ -18,9 +18,9 @@ export class ReplicaDirectory implements ReplicaLocations {
   readonly #self: PeerId
   readonly #cluster: ClusterView
   readonly #reports: ReportedVoters
-  readonly #peers: PeerHealth
+  readonly #peers: PeerManager
 
-  constructor(self: PeerId, cluster: ClusterView, reports: ReportedVoters, peers: PeerHealth) {
+  constructor(self: PeerId, cluster: ClusterView, reports: ReportedVoters, peers: PeerManager) {
     this.#self = self
     this.#cluster = cluster
     this.#reports = reports
