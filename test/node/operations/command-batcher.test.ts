@@ -65,7 +65,8 @@ suite('batched commands', ({ test }) => {
     const { driver } = world.node('a')
     const kinds: Record<string, (key: string, done: () => void) => void> = {
       set: (key, done) => driver!.write({ op: 'set', key: Buffer.from(key), value: Buffer.from('1') }, OPTIONS, done),
-      incr: (key, done) => driver!.store.run({ database: 0, protocol: 2, steps: [stepOf(['incr', key])] }, OPTIONS, done)
+      incr: (key, done) =>
+        driver!.store.run({ database: 0, protocol: 2, steps: [stepOf(['incr', key])] }, OPTIONS, done)
     }
     /** The virtual time for 20 writes of each of 16 clients, the first `shifted` of which begin with the second kind. */
     const elapsedUs = async (cycle: string[], shifted: number): Promise<number> => {

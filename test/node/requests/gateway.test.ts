@@ -127,7 +127,7 @@ class GatewayFixture {
   }
 
   route(nowMs = 0): void {
-    this.gateway.route(nowMs)
+    this.gateway.route(this.gateway.batches.take(nowMs), nowMs)
     this.#outbox.flush()
   }
 }

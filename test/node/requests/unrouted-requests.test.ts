@@ -95,7 +95,7 @@ class PartlyRoutableGateway {
   }
 
   turn(nowMs: number): void {
-    this.#gateway.route(nowMs)
+    this.#gateway.route(this.#gateway.batches.take(nowMs), nowMs)
   }
 
   get inFlight(): Readonly<Record<string, number>> {

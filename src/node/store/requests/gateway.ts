@@ -241,7 +241,12 @@ export class Gateway implements RequestOwner {
   ): void {
     const [{ bucket }, write] = [program, { op: 'program', program } as const]
     const consistency = 'linearizable'
-    this.#admit({ key: NO_KEY, bucket, write, query: undefined, consistency, isCombinable: true }, options, callback, nowMs)
+    this.#admit(
+      { key: NO_KEY, bucket, write, query: undefined, consistency, isCombinable: true },
+      options,
+      callback,
+      nowMs
+    )
     this.#rerouted = true
   }
 

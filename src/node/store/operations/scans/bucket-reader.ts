@@ -201,9 +201,10 @@ export class BucketReader {
     return span === this.#query.span && after === this.#query.after ? this.#span : spanAfter(span, after, reverse)
   }
 
-  #lookUp(
-    request: RunRead<BucketRange>
-  ): { readonly cachedRange: CachedRange | undefined; readonly known: CachedKeys } {
+  #lookUp(request: RunRead<BucketRange>): {
+    readonly cachedRange: CachedRange | undefined
+    readonly known: CachedKeys
+  } {
     const span = this.#spanOf(request)
     const cachedRange = this.#cache.find(this.#cacheScopeOf(request.run.source), span)
     if (cachedRange === undefined) return { cachedRange, known: NOTHING_KNOWN }
