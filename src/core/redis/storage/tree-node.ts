@@ -125,7 +125,10 @@ export class TreeNode {
   /** The record id in item `at`: that of a child, or of an element with its own record. */
   idAt(at: number): ByteString {
     const start = this.#valueStart(at)
-    return ((this.#ids ??= new Array(this.length))[at] ??= this.#base.slice(start, start + ID_BYTES))
+    return ((this.#ids ??= new Array<ByteString | undefined>(this.length))[at] ??= this.#base.slice(
+      start,
+      start + ID_BYTES
+    ))
   }
 
   /** The number of elements in the subtree of the child at index `at`. */
