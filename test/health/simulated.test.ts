@@ -241,7 +241,7 @@ suite('the overview of simulated nodes', ({ test }) => {
     world.crash(victim)
     expect.ok(await world.until(() => !actualMasters(world).includes(undefined), 10_000))
     await world.run(20)
-    await overviewAt(world, viewer, heard)
+    await overviewAt(world, viewer, heard, SURVEY_WITH_DIAL_MS) // the new master may not be connected yet
     expect.equal(
       (await overviewAt(world, viewer, heard)).partitions.map(({ master }) => master),
       actualMasters(world)
