@@ -49,13 +49,15 @@ import { proveAt } from './own-directory.ts'
 const STOPPED = 0
 const FAILED = 1
 const BAD_USAGE = 2
+/** V8 counts buffers as growth. With less, the small heap of a bulk command is collected after every few pages. */
+const COMMAND_HEAP_GROWTH_PERCENT = 600
 
 /**
  * Runs the `gokeydb` command, from its arguments to its exit code.
  * @param main the file that Node.js runs, such as `src/main.ts`. Supervised nodes are started with this file
  */
 export async function run(main: string): Promise<void> {
-  setHeapGrowth()
+  setHeapGrowth(COMMAND_HEAP_GROWTH_PERCENT)
   await polyfillFileSync()
   process.exitCode = await runCommandLine(process.argv.slice(2), {
     version: VERSION,
@@ -126,6 +128,7 @@ function printErrors({ errors }: ConfigFailure): number {
 
 /** Starts a node, which keeps the process running, or supervises those of `--nodes`. @returns the exit code */
 async function runNode(options: Options, main: string): Promise<number> {
+  setHeapGrowth()
   const unfit = validateRuntime()
   if (unfit !== undefined) {
     process.stderr.write(`${unfit}\n`)
