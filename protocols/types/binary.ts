@@ -397,13 +397,13 @@ export class Reader {
         this.#skipVarint()
         return
       case WIRE_FIXED64:
-        this.#advance(8)
+        this.advance(8)
         return
       case WIRE_BYTES:
         this.#span(Number.MAX_SAFE_INTEGER)
         return
       case WIRE_FIXED32:
-        this.#advance(4)
+        this.advance(4)
         return
       default:
         throw new DecodeError(`unknown wire type ${this.#wireType}`)
@@ -422,7 +422,8 @@ export class Reader {
     throw new DecodeError(`varint longer than ${VARINT_SIZE_BYTES_MAX} bytes`)
   }
 
-  #advance(size: number): void {
+  /** Skips `size` bytes. */
+  advance(size: number): void {
     if (size > this.#end - this.#at) throw new DecodeError('truncated field')
     this.#at += size
   }

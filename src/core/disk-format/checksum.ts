@@ -12,8 +12,8 @@ const DATA_PREFIX_CRC = crc32(Buffer.of(KEY_PREFIX.data))
  * The CRC of a key. A data key has one of two prefixes, because each hash bucket has two alternative storage areas,
  * called sides (`Sides`). The CRC is the same for both prefixes, so a snapshot's records are valid on either side.
  */
-const keyCrc = (key: Uint8Array): number =>
-  key[0] === KEY_PREFIX.backData ? crc32(key, DATA_PREFIX_CRC, 1) : crc32(key)
+const keyCrc = (key: Uint8Array, start = 0, end = key.length): number =>
+  key[start] === KEY_PREFIX.backData ? crc32(key, DATA_PREFIX_CRC, start + 1, end) : crc32(key, 0, start, end)
 
 /**
  * Returns a record as it is stored on disk: the CRC-32 of key and payload, big-endian, and then the payload. The
@@ -31,6 +31,11 @@ export function withChecksum(key: Uint8Array, payload: Uint8Array): Buffer {
 export function fillInChecksum(key: Uint8Array, record: Buffer): Buffer {
   record.writeUInt32BE(crc32(record, keyCrc(key), CHECKSUM_BYTES), 0)
   return record
+}
+
+/** Like `fillInChecksum`, for a key and a record that are both in `bytes`. */
+export function fillInChecksumAt(bytes: Buffer, keyAt: number, keyEnd: number, recordAt: number, end: number): void {
+  bytes.writeUInt32BE(crc32(bytes, keyCrc(bytes, keyAt, keyEnd), recordAt + CHECKSUM_BYTES, end), recordAt)
 }
 
 /**
