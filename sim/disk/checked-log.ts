@@ -125,7 +125,8 @@ export class CheckedLog implements OpenDisk {
     return found
   }
 
-  write(operations: readonly DiskOperation[], done: DiskDone): void {
+  write(given: Iterable<DiskOperation>, done: DiskDone): void {
+    const operations = Array.isArray(given) ? (given as DiskOperation[]) : [...given]
     const copy = operations.map((each): DiskOperation =>
       each.kind === 'put'
         ? { kind: 'put', key: Buffer.from(each.key), value: Buffer.from(each.value) }

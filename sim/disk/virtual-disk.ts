@@ -103,7 +103,8 @@ export class VirtualDisk implements Disk {
     return this.#reads.value(key, this.#medium.visible.get(key))
   }
 
-  write(operations: readonly DiskOperation[], done: DiskDone): void {
+  write(given: Iterable<DiskOperation>, done: DiskDone): void {
+    const operations = Array.isArray(given) ? (given as DiskOperation[]) : [...given] // observers know a batch by its array
     this.#pending.add({ kind: 'write', operations, done })
     this.#schedule()
   }

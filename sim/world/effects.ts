@@ -86,8 +86,9 @@ export class ProcessDisk implements Disk {
     return this.#disk.peek === undefined ? this.#disk.get(key) : this.#disk.peek(key)
   }
 
-  write(operations: readonly DiskOperation[], done: (error: DiskError | undefined) => void): void {
+  write(given: Iterable<DiskOperation>, done: (error: DiskError | undefined) => void): void {
     if (!this.#budget.take()) return
+    const operations = [...given]
     this.#submitted(operations)
     this.#disk.write(operations, done)
   }

@@ -44,15 +44,15 @@ export const isCleared = ({ from, to, only }: ClearedRange, key: Uint8Array): bo
   Buffer.compare(key, from) >= 0 && Buffer.compare(key, to) < 0 && only?.(key) !== false
 
 /** Whether clearing the range deletes the key of one of the operations. */
-export const touches = (operations: ReadonlyArray<Pick<DiskOperation, 'key'>>, range: ClearedRange): boolean =>
-  operations.some(({ key }) => isCleared(range, key))
+export const touches = (operations: Iterable<Pick<DiskOperation, 'key'>>, range: ClearedRange): boolean =>
+  Iterator.from(operations).some(({ key }) => isCleared(range, key))
 
 /** Called when a change is durable, or has failed. */
 export type DiskDone = (error: DiskError | undefined) => void
 
 /** A call of `Disk.write` or `Disk.clear` that waits in a queue. */
 export type DiskJob =
-  | { readonly kind: 'write'; readonly operations: readonly DiskOperation[]; readonly done: DiskDone }
+  | { readonly kind: 'write'; readonly operations: Iterable<DiskOperation>; readonly done: DiskDone }
   | { readonly kind: 'clear'; readonly range: ClearedRange; readonly done: DiskDone; readonly isAwaited: () => boolean }
 
 export interface DiskEntry {
@@ -256,8 +256,9 @@ export interface Disk {
   /**
    * Writes all operations or none, and calls `done` once they are durable (fsync), never before this call returns.
    * Batches are applied in the order of the calls. After an error nothing more is written: every later call fails too.
+   * @param operations may be iterated several times until `done` is called
    */
-  write(operations: readonly DiskOperation[], done: (error: DiskError | undefined) => void): void
+  write(operations: Iterable<DiskOperation>, done: (error: DiskError | undefined) => void): void
   /**
    * Deletes all entries in a range, but not atomically. Calls `done` once the deletion is durable.
    * @param isAwaited whether something is waiting for the deletion. If not, the store may pause repeatedly, to leave

@@ -11,7 +11,7 @@ import type { AddressSource, ChannelName, SnapshotFrames, Transport } from './tr
  */
 export type NodeEffect =
   /** Writes a batch to the disk. The result comes back as the input `flushed`. */
-  | { readonly kind: 'write-batch'; readonly operations: readonly DiskOperation[] }
+  | { readonly kind: 'write-batch'; readonly operations: Iterable<DiskOperation> }
   /**
    * Deletes a range of keys. The result comes back as the input `work-done` with this `completion`, or `clear-failed`.
    * `isAwaited` tells the disk whether something is waiting for the deletion; if not, the disk may throttle it.
@@ -149,7 +149,7 @@ export class EffectRunner implements Effects {
     }
   }
 
-  #write(operations: readonly DiskOperation[]): void {
+  #write(operations: Iterable<DiskOperation>): void {
     this.#disk.write(operations, (error) => {
       this.#deliver({ kind: 'flushed', error })
     })

@@ -9,8 +9,8 @@ export class RecordingDisk implements Disk {
   get(): undefined {
     return undefined
   }
-  write(operations: readonly DiskOperation[], done: (error: DiskError | undefined) => void): void {
-    this.batches.push(operations)
+  write(operations: Iterable<DiskOperation>, done: (error: DiskError | undefined) => void): void {
+    this.batches.push([...operations])
     this.#done.push(done)
   }
 

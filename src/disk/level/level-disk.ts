@@ -84,7 +84,7 @@ export class LevelDisk implements Disk {
     this.#opened.tables.reads.verifyTogether(lookUp)
   }
 
-  write(operations: readonly DiskOperation[], done: DiskDone): void {
+  write(operations: Iterable<DiskOperation>, done: DiskDone): void {
     this.#opened.tables.set.follow()
     this.#queue.write(operations, done)
   }

@@ -85,12 +85,15 @@ export class NodeDisk extends SegmentLog {
     }, TICK_MS).unref()
   }
 
-  override write(operations: readonly DiskOperation[], done: DiskDone): void {
-    const measured = this.#meter.measure(operations, done)
-    super.write(operations, (error) => {
-      if (error === undefined) this.#acknowledged.recordProgress(this.progress)
-      measured(error)
-    })
+  override write(operations: Iterable<DiskOperation>, done: DiskDone): void {
+    this.#meter.measure(
+      operations,
+      (counted, measured) => super.write(counted, measured),
+      (error) => {
+        if (error === undefined) this.#acknowledged.recordProgress(this.progress)
+        done(error)
+      }
+    )
   }
 
   override clear(range: ClearedRange, done: DiskDone, isAwaited?: () => boolean): void {

@@ -26,7 +26,7 @@ const PAUSE_MS_MAX = 50
 
 export interface WriteTarget {
   /** Resolves once the whole batch is durable. */
-  write(operations: readonly DiskOperation[]): Promise<void>
+  write(operations: Iterable<DiskOperation>): Promise<void>
   /**
    * The next keys of a range after the key `after`, or from the beginning of the range. The result is empty if there
    * are none.
@@ -84,7 +84,7 @@ export class WriteQueue {
     this.#pauseMsMax = pauseMsMax
   }
 
-  write(operations: readonly DiskOperation[], done: DiskDone): void {
+  write(operations: Iterable<DiskOperation>, done: DiskDone): void {
     this.#add({ kind: 'write', operations, done })
   }
 

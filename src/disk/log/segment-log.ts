@@ -109,7 +109,7 @@ export class SegmentLog implements Disk {
     throw found
   }
 
-  write(operations: readonly DiskOperation[], done: DiskDone): void {
+  write(operations: Iterable<DiskOperation>, done: DiskDone): void {
     this.#writer.add({ kind: 'write', operations, done })
   }
 

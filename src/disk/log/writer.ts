@@ -135,7 +135,7 @@ export class LogWriter {
     return this.#overlapsClear([{ key }])
   }
 
-  #overlapsClear(operations: ReadonlyArray<Pick<DiskOperation, 'key'>>): boolean {
+  #overlapsClear(operations: Iterable<Pick<DiskOperation, 'key'>>): boolean {
     for (const { range } of this.#clears.keys()) if (touches(operations, range)) return true
     return false
   }

@@ -74,8 +74,8 @@ export class MemoryDisk implements Disk {
     return valueIn(this.#tree, key)
   }
 
-  write(operations: readonly DiskOperation[], done: DiskDone): void {
-    this.#queue.write(operations, this.#meter.measure(operations, done))
+  write(operations: Iterable<DiskOperation>, done: DiskDone): void {
+    this.#meter.measure(operations, (counted, measured) => this.#queue.write(counted, measured), done)
   }
 
   clear(range: ClearedRange, done: DiskDone, isAwaited?: () => boolean): void {

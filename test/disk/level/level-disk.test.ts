@@ -152,12 +152,16 @@ async function batchOptions(action: () => Promise<void>): Promise<unknown[]> {
   return options
 }
 
-/** Makes the next large batch fail as if the disk were full. */
+/** Makes the next batch with a put fail as if the disk were full. */
 function failOnce(): void {
-  const original: unknown = Reflect.get(ClassicLevel.prototype, '_batch')
-  Reflect.set(ClassicLevel.prototype, '_batch', () => {
-    Reflect.set(ClassicLevel.prototype, '_batch', original)
-    return Promise.reject(new Error('IO error: 000003.log: No space left on device'))
+  const original = Reflect.get(ClassicLevel.prototype, '_chainedBatch') as () => object
+  Reflect.set(ClassicLevel.prototype, '_chainedBatch', function (this: unknown): object {
+    const batch = original.call(this)
+    const fail = (): void => {
+      Reflect.set(ClassicLevel.prototype, '_chainedBatch', original)
+      Reflect.set(batch, '_write', () => Promise.reject(new Error('IO error: 000003.log: No space left on device')))
+    }
+    return Object.assign(batch, { _put: fail })
   })
 }
 

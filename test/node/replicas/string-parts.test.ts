@@ -21,7 +21,7 @@ suite('parts of a large string', ({ test }) => {
       return record
     }
     disk.write = (operations, done) => {
-      counts.writes += operations.filter((each) => each.kind === 'put' && each.value.length >= VALUE_BYTES).length
+      counts.writes += [...operations].filter((each) => each.kind === 'put' && each.value.length >= VALUE_BYTES).length
       write(operations, done)
     }
     const edit = async (round: number): Promise<void> => {
