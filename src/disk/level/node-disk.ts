@@ -115,7 +115,7 @@ export class NodeDisk extends SegmentLog {
    * @throws {DiskError}
    */
   async *scanChunks(range: KeyRange): AsyncIterable<readonly DiskEntry[]> {
-    const readView = this.readView(range)
+    const readView = this.readView([range])
     let chunk: DiskEntry[] = []
     let sizeBytes = 0
     try {

@@ -1,11 +1,12 @@
 /**
  * The log's own records in the database. Readers of the disk never see them, and writers must keep out of their ranges.
  */
-import { decodeWithChecksum, encodeWithChecksum, KEY_PREFIX } from '../../core/disk-format/index.ts'
+import { Writer } from '../../base/index.ts'
+import { decodeWithChecksum, encodeWithChecksum, KEY_PREFIX, withChecksum } from '../../core/disk-format/index.ts'
 import { DiskError } from '../../ports/index.ts'
 import type { Disk, DiskEntry, DiskOperation, KeyRange } from '../../ports/index.ts'
 import { decodeOrCorrupt } from './errors.ts'
-import { extentsOf } from './record.ts'
+import type { OperationCursor } from './operations.ts'
 import type { Position } from './reference.ts'
 
 /** A position in the log before which every batch has been written to the database. */
@@ -21,6 +22,12 @@ export interface Referrer {
   readonly key: Uint8Array
   readonly offset: number
   readonly sizeBytes: number
+}
+
+/** The changes of a checkpoint: the offsets of encoded operations, in the order in which they must be written. */
+export interface Changes {
+  readonly cursor: OperationCursor
+  readonly starts: readonly number[]
 }
 
 const CHECKPOINT_KEY = Buffer.of(KEY_PREFIX.checkpoint)
@@ -84,26 +91,33 @@ export const referrersRange = (first: number, last: number): KeyRange => ({
 })
 
 /**
- * Returns the puts that store a checkpoint's referrer lists. There is one list per log segment: the keys in
- * `operations` whose values are stored in that segment.
+ * Yields the operations of a checkpoint: its `changes`, their referrer lists, and `others`. There is one list per log
+ * segment: the changed keys whose values are stored in that segment.
  */
-export function putReferrers(operations: readonly DiskOperation[], checkpoint: Position): DiskOperation[] {
-  const lists = new Map<number, Referrer[]>()
-  for (const operation of operations) {
-    for (const { segment, offset, length } of extentsOf(operation)) {
-      lists.getOrInsert(segment, []).push({ key: operation.key, offset, sizeBytes: operation.key.length + length })
+export function* withReferrers(
+  { cursor, starts }: Changes,
+  checkpoint: Position,
+  others: readonly DiskOperation[]
+): Generator<DiskOperation> {
+  const lists = new Map<number, Writer>()
+  for (const start of starts) {
+    const { operation, extents } = cursor.seek(start)
+    const { key } = operation
+    for (const { segment, offset, length } of extents) {
+      if (!lists.has(segment)) lists.set(segment, new Writer())
+      lists
+        .get(segment)!
+        .bytes(1, key)
+        .varint(offset)
+        .varint(key.length + length)
     }
+    yield operation
   }
-  return [...lists].map(([segment, list]) => {
+  for (const [segment, list] of lists) {
     const key = referrersKey(segment, checkpoint)
-    return {
-      kind: 'put',
-      key,
-      value: encodeWithChecksum(key, (writer) => {
-        for (const referrer of list) writer.bytes(1, referrer.key).varint(referrer.offset).varint(referrer.sizeBytes)
-      })
-    }
-  })
+    yield { kind: 'put', key, value: withChecksum(key, list.finish()) }
+  }
+  yield* others
 }
 
 const LENGTH_FIELD = 2
@@ -135,14 +149,24 @@ export function readLength(database: Pick<Disk, 'get'>, segment: number): number
 
 /**
  * Decodes a referrer list: the keys whose values were written to one segment.
+ * @param isWanted is asked with the `sizeBytes` of each referrer, which is cheaper to skip than to decode
  * @throws {DiskError} if the list is damaged
  */
-export const decodeReferrers = ({ key, value }: DiskEntry): Referrer[] =>
+export const decodeReferrers = (
+  { key, value }: DiskEntry,
+  isWanted = (_sizeBytes: number): boolean => true
+): Referrer[] =>
   decodeOrCorrupt(() =>
     decodeWithChecksum(key, value, (reader) => {
       const list: Referrer[] = []
-      while (reader.field() === 1)
-        list.push({ key: reader.bytes(), offset: reader.varint(), sizeBytes: reader.varint() })
+      while (reader.field() === 1) {
+        const keyBytes = reader.varint()
+        const keyAt = value.length - reader.remaining
+        reader.advance(keyBytes)
+        const offset = reader.varint()
+        const sizeBytes = reader.varint()
+        if (isWanted(sizeBytes)) list.push({ key: value.subarray(keyAt, keyAt + keyBytes), offset, sizeBytes })
+      }
       return list
     })
   )

@@ -6,6 +6,7 @@ import { decodeReferrers, referrersRange, segmentOfList } from './checkpoint-rec
 import type { Referrer } from './checkpoint-records.ts'
 import { attempt } from './errors.ts'
 import { ValueLoader } from './loader.ts'
+import { OperationWriter } from './operations.ts'
 import type { SegmentLogOptions } from './options.ts'
 import type { RecordBuilder } from './record-builder.ts'
 import { isExtent, decodeChunks, sizeOf } from './reference.ts'
@@ -483,7 +484,7 @@ export class SegmentCleaner {
   #release({ segment, lists, hasMoved, damage }: CleaningJob): true {
     if (damage !== undefined) throw new DiskError('corrupt', damage)
     const { segments, memtable } = this.#writer
-    memtable.add(lists.map(({ key }) => ({ kind: 'delete', key })))
+    memtable.add(lists.reduce((all, { key }) => all.add({ kind: 'delete', key }), new OperationWriter()).finish())
     segments.emptying = undefined
     segments.release(segment)
     this.#keptCount = 0

@@ -1,127 +1,108 @@
-import { keyText, toLongLivedBytes } from '../../base/index.ts'
+import { keyText } from '../../base/index.ts'
 import type { DiskEntry, DiskOperation, KeyRange } from '../../ports/index.ts'
 import { isOwnKey } from './checkpoint-records.ts'
-import { decodeOperations, encodeOperations } from './record.ts'
+import type { Changes } from './checkpoint-records.ts'
+import { OperationCursor } from './operations.ts'
 
 /** The memory overhead of one change in the memtable, in bytes, in addition to its key and value. */
 const CHANGE_OVERHEAD_BYTES = 64
+const LAYER_BYTES_MIN = 16 * 1024
 
 /**
- * The operations of one log record, as the memtable keeps them. They are usually encoded, but a record with at least
- * `SegmentLogOptions.bulkCountMin` operations keeps the original array.
- */
-type KeptRecord = Uint8Array | readonly DiskOperation[]
-
-/**
- * An ordered list of changes. Most stay encoded until they are read, so that the garbage collector has few objects to
- * keep. The index `Map` holds only the changes' positions, because the internal hash tables that a `Map` has outgrown
- * would keep the changes themselves alive (`docs/internals/measurements.md`, "Young-generation survivors").
+ * An ordered list of changes. They stay encoded, in one buffer, and are known by their offsets. So the garbage
+ * collector has no objects to keep (`docs/internals/measurements.md`, "Young-generation survivors").
  */
 class MemtableLayer {
-  /** The log records that are not decoded and indexed yet, because no read has needed them. */
-  readonly #records: KeptRecord[] = []
+  sizeBytes = 0
+  #cursor = new OperationCursor(Buffer.alloc(0))
+  /** The offset of the first bulk record, and that of the first change that no read has needed yet. */
+  #bulkAt = Infinity
+  #unopenedAt = 0
   /**
-   * Changes that are not in the per-key index yet, grouped by `groupOf(key)`. They come from very large log records, or
-   * are later changes in the same groups. A read indexes only the group of its key, so the keys of an import usually
-   * reach the database without ever being indexed.
+   * The changes from `#bulkAt` on that are not in `#index` yet, by `groupOf(key)`. A read indexes only the group of its
+   * key, so the keys of an import usually reach the database without ever being indexed.
    */
-  readonly #groups = new Map<number, DiskOperation[]>()
-  readonly #decoded: DiskOperation[] = []
-  /**
-   * For each indexed key, the position in `#decoded` of its newest change. Changes still in `#records` or `#groups` are
-   * not indexed.
-   */
-  #index: Map<string, number> | undefined
+  readonly #groups = new Map<number, number[]>()
+  /** The newest indexed change of each key. */
+  readonly #index = new Map<string, number>()
 
-  get isEmpty(): boolean {
-    return this.#records.length + this.#decoded.length + this.#groups.size === 0
+  add(operations: Buffer, isBulk: boolean): void {
+    const { sizeBytes } = this
+    if (isBulk) this.#bulkAt = Math.min(this.#bulkAt, sizeBytes)
+    this.sizeBytes += operations.length
+    if (this.sizeBytes > this.#cursor.bytes.length) {
+      const grown = Buffer.allocUnsafeSlow(Math.max(LAYER_BYTES_MIN, sizeBytes + this.sizeBytes))
+      this.#cursor.bytes.copy(grown, 0, 0, sizeBytes)
+      this.#cursor = new OperationCursor(grown)
+    }
+    this.#cursor.bytes.set(operations, sizeBytes)
   }
 
-  add(record: KeptRecord): void {
-    this.#records.push(record)
+  /** Changes before the first bulk record are deduplicated by key. Indexing the rest would take milliseconds. */
+  get changes(): Changes {
+    const cursor = this.#cursor
+    const bulkAt = Math.min(this.#bulkAt, this.sizeBytes)
+    this.#open(bulkAt)
+    const starts = [...this.#index.values()].filter((start) => start < bulkAt)
+    for (cursor.end = bulkAt; cursor.next(this.sizeBytes);) starts.push(cursor.start)
+    return { cursor, starts }
   }
 
-  /**
-   * This layer's changes, in the order in which they must be written. Those before the first very large log record are
-   * deduplicated by key. The rest are not, because indexing such a record would take milliseconds.
-   */
-  get changes(): DiskOperation[] {
-    const bulk = this.#records.findIndex((record) => !(record instanceof Uint8Array))
-    this.#open(bulk < 0 ? this.#records.length : bulk)
-    const changes = [...(this.#index?.values() ?? [])].map((place) => this.#at(place))
-    for (const record of [...this.#groups.values(), ...this.#records])
-      for (const operation of operationsOf(record)) changes.push(operation)
-    return changes
-  }
-
-  /**
-   * Decodes the oldest `recordCount` log records, and indexes their changes by key. The changes of very large records
-   * are only sorted into `#groups` by `groupOf(key)`, and indexed on demand. So are later changes to keys in those
-   * groups, to keep their order.
-   */
-  #open(recordCount: number): void {
-    if (recordCount === 0) return
-    const groups = this.#groups
-    for (const record of this.#records.splice(0, recordCount))
-      for (const operation of operationsOf(record)) {
-        const group = groups.size === 0 ? undefined : groups.get(groupOf(operation.key))
-        if (group !== undefined) group.push(operation)
-        else if (record instanceof Uint8Array) this.#enter(operation)
-        else groups.set(groupOf(operation.key), [operation])
-      }
-  }
-
-  #enter(operation: DiskOperation): void {
-    this.#index ??= new Map()
-    this.#index.set(keyText(operation.key), this.#decoded.push(operation) - 1)
+  /** Indexes or groups the changes before the offset `end`. */
+  #open(end: number): void {
+    const cursor = this.#cursor
+    for (cursor.end = this.#unopenedAt; cursor.next(end); this.#unopenedAt = cursor.end) {
+      const { start, bytes, keyAt, keyEnd } = cursor
+      const group = start < this.#bulkAt ? undefined : groupOf(bytes, keyAt, keyEnd)
+      if (group === undefined) this.#index.set(keyText(cursor.key), start)
+      else if (this.#groups.get(group)?.push(start) === undefined) this.#groups.set(group, [start])
+    }
   }
 
   #enterGroup(group: number): void {
-    for (const operation of this.#groups.get(group) ?? []) this.#enter(operation)
+    for (const start of this.#groups.get(group) ?? []) this.#index.set(keyText(this.#cursor.seek(start).key), start)
     this.#groups.delete(group)
   }
 
-  #at(place: number): DiskOperation {
-    return this.#decoded[place]!
-  }
-
   get(key: Uint8Array, text: string): DiskOperation | undefined {
-    this.#open(this.#records.length)
+    this.#open(this.sizeBytes)
     if (this.#groups.size > 0) this.#enterGroup(groupOf(key))
-    const place = this.#index?.get(text)
-    return place === undefined ? undefined : this.#at(place)
+    const start = this.#index.get(text)
+    if (start === undefined) return undefined
+    // A cached view would keep the whole layer in memory.
+    const change = this.#cursor.seek(start).operation
+    return change.kind === 'put' ? { kind: 'put', key, value: Buffer.from(change.value) } : change
   }
 
-  /** Adds the newest change of each key in the range to `changes`. */
-  copyTo(changes: Map<string, DiskOperation>, range: KeyRange | undefined): void {
-    const [from, to] = range === undefined ? ['', '\u0100'] : [keyText(range.from), keyText(range.to)]
-    this.#open(this.#records.length)
-    for (const group of this.#groups.keys())
-      if (range === undefined || (group >= groupOf(range.from) && group <= groupOf(range.to))) this.#enterGroup(group)
-    this.#index?.forEach((place, text) => {
-      if (text >= from && text < to) changes.set(text, this.#at(place))
+  /** Adds to `changes` the newest change of each key in `ranges`, and changes of some keys between them. */
+  copyTo(changes: Map<string, DiskOperation>, ranges: readonly KeyRange[] | undefined): void {
+    this.#open(this.sizeBytes)
+    let [from, to, firstGroup, lastGroup] = ranges ? ['\u0100', '', Infinity, -1] : ['', '\u0100', 0, Infinity]
+    for (const range of ranges ?? []) {
+      const [first, last, fromText, toText] = [
+        groupOf(range.from),
+        groupOf(range.to),
+        keyText(range.from),
+        keyText(range.to)
+      ]
+      if (first === last) this.#enterGroup(first)
+      else [firstGroup, lastGroup] = [Math.min(first, firstGroup), Math.max(last, lastGroup)]
+      if (fromText < from) from = fromText
+      if (toText > to) to = toText
+    }
+    for (const group of this.#groups.keys()) if (group >= firstGroup && group <= lastGroup) this.#enterGroup(group)
+    this.#index.forEach((start, text) => {
+      if (text >= from && text < to) changes.set(text, this.#cursor.seek(start).operation)
     })
-  }
-
-  /**
-   * Removes all changes from this memtable layer. Merely dropping the reference to the layer would keep its changes in
-   * memory until a full garbage collection.
-   */
-  clear(): void {
-    this.#records.length = this.#decoded.length = 0
-    this.#groups.clear()
-    this.#index = undefined
   }
 }
 
-/**
- * The group of a key, for indexing the memtable's changes one group at a time: the key's first three bytes, as a
- * number. In a client's key, these bytes include the key's bucket.
- */
-const groupOf = (key: Uint8Array): number => ((key[0] ?? 0) << 16) | ((key[1] ?? 0) << 8) | (key[2] ?? 0)
-
-const operationsOf = (record: KeptRecord): readonly DiskOperation[] =>
-  record instanceof Uint8Array ? decodeOperations(record) : record
+/** A key's first four bytes, as a number. In a data key, they tell the bucket, and its clients' keys from other records. */
+function groupOf(bytes: Uint8Array, start = 0, end = bytes.length): number {
+  let group = 0
+  for (let at = start; at < start + 4; at++) group = group * 256 + (at < end ? bytes[at]! : 0)
+  return group
+}
 
 /** The changes that are durable in the log, but may not be in the database yet: the newest one of each key. */
 export class Memtable {
@@ -140,16 +121,16 @@ export class Memtable {
     return this.#waitingBytes
   }
 
-  add(operations: readonly DiskOperation[], encoded = encodeOperations(operations)): void {
-    this.#waiting.add(operations.length >= this.#bulkCountMin ? operations : toLongLivedBytes(encoded))
-    for (const operation of operations) {
-      this.#waitingBytes +=
-        CHANGE_OVERHEAD_BYTES + operation.key.length + (operation.kind === 'put' ? operation.value.length : 0)
-    }
+  /** Copies encoded operations. */
+  add(operations: Buffer): void {
+    let count = 0
+    for (const cursor = new OperationCursor(operations); cursor.next();) count++
+    this.#waiting.add(operations, count >= this.#bulkCountMin)
+    this.#waitingBytes += CHANGE_OVERHEAD_BYTES * count + operations.length
   }
 
   get(key: Uint8Array): DiskOperation | undefined {
-    if (this.#waiting.isEmpty && this.#taken.isEmpty) return undefined
+    if (this.#waiting.sizeBytes + this.#taken.sizeBytes === 0) return undefined
     const text = keyText(key)
     return this.#waiting.get(key, text) ?? this.#taken.get(key, text)
   }
@@ -158,7 +139,7 @@ export class Memtable {
    * Returns the pending changes, so that a checkpoint can write them to the database. They stay readable in the
    * memtable until `release` is called.
    */
-  take(): DiskOperation[] {
+  take(): Changes {
     const taken = (this.#taken = this.#waiting)
     this.#waiting = new MemtableLayer()
     this.#waitingBytes = 0
@@ -166,13 +147,13 @@ export class Memtable {
   }
 
   release(): void {
-    this.#taken.clear()
+    this.#taken = new MemtableLayer()
   }
 
-  /** Takes an immutable snapshot of the memtable. @param range the keys to include; default: all */
-  freeze(range?: KeyRange): FrozenMemtable {
+  /** Takes an immutable snapshot of the memtable. @param ranges the only keys that will be read; default: all */
+  freeze(ranges?: readonly KeyRange[]): FrozenMemtable {
     const changes = new Map<string, DiskOperation>()
-    for (const layer of [this.#taken, this.#waiting]) layer.copyTo(changes, range)
+    for (const layer of [this.#taken, this.#waiting]) if (layer.sizeBytes > 0) layer.copyTo(changes, ranges)
     return new FrozenMemtable(changes)
   }
 }

@@ -2,8 +2,9 @@ import { crc32OfPart, isDataKey, KEY_PREFIX } from '../../core/disk-format/index
 import { MultipartPut } from '../../ports/index.ts'
 import type { DiskOperation } from '../../ports/index.ts'
 import type { SegmentLogOptions } from './options.ts'
+import { OperationWriter } from './operations.ts'
 import { HEADER_BYTES } from './record.ts'
-import { encodeReference, isExtent, isReference } from './reference.ts'
+import { isExtent, isReference } from './reference.ts'
 import type { Extent, Chunk, Position } from './reference.ts'
 import type { SegmentManager } from './segment-manager.ts'
 
@@ -45,7 +46,7 @@ export class WrittenBufferIndex {
  */
 export class RecordBuilder {
   readonly extents: Uint8Array[] = []
-  readonly operations: DiskOperation[] = []
+  readonly operations = new OperationWriter()
   readonly #segments: SegmentManager
   readonly #written: WrittenBufferIndex
   readonly #options: SegmentLogOptions
@@ -64,7 +65,7 @@ export class RecordBuilder {
     if (operation instanceof MultipartPut) this.addReference(operation.key, operation.parts)
     else if (operation.kind === 'put' && this.#staysInSegment(operation.key, operation.value))
       this.addReference(operation.key, [operation.value])
-    else this.operations.push(operation)
+    else this.operations.add(operation)
   }
 
   #staysInSegment(key: Uint8Array, value: Uint8Array): boolean {
@@ -79,7 +80,7 @@ export class RecordBuilder {
       isExtent(chunk) || chunk.length < this.#options.extentBytesMin ? chunk : this.#place(key, chunk)
     )
     for (const chunk of placed) if (isExtent(chunk)) this.#segments.referTo(chunk.segment)
-    this.operations.push({ kind: 'put', key, value: encodeReference(key, placed) })
+    this.operations.addReference(key, placed)
   }
 
   #place(key: Uint8Array, bytes: Uint8Array): Extent {

@@ -3,61 +3,23 @@
  * large values are replaced by references, as in the database. The header holds the operations' checksum, and the
  * references hold those of the extents.
  */
-import { Reader, Writer } from '../../base/index.ts'
 import { crc32 } from '../../core/disk-format/index.ts'
-import type { DiskOperation } from '../../ports/index.ts'
-import { isBefore, isReference, trustedExtentsOf } from './reference.ts'
-import type { Extent, Position } from './reference.ts'
+import { OperationCursor } from './operations.ts'
+import { isBefore } from './reference.ts'
+import type { Position } from './reference.ts'
 
 /** The offsets of the header's numbers, which have four bytes each. */
 const [SALT, SEGMENT, OFFSET, EXTENTS_BYTES, OPERATIONS_BYTES, IS_LAST, OPERATIONS_CRC, HEADER_CRC] = [
   0, 4, 8, 12, 16, 20, 24, 28
 ]
 export const HEADER_BYTES = 32
-/**
- * The protobuf field numbers in a record's encoded operations. `PUT` and `DELETE` hold a key; a `VALUE` field follows
- * each `PUT`.
- */
-const [PUT, VALUE, DELETE] = [1, 2, 3]
-const OPERATION_OVERHEAD_BYTES = 16
 
 export interface LogRecord {
   readonly at: Position
   readonly next: Position
-  readonly operations: readonly DiskOperation[]
-  readonly encoded: Uint8Array
+  readonly operations: Buffer
   /** The whole encoded record, as a list of consecutive buffers. */
   readonly parts: readonly Uint8Array[]
-}
-
-export const extentsOf = (operation: DiskOperation): readonly Extent[] =>
-  operation.kind === 'put' && isReference(operation.value) ? trustedExtentsOf(operation.value) : NO_EXTENTS
-const NO_EXTENTS: readonly Extent[] = []
-
-export function encodeOperations(operations: readonly DiskOperation[]): Uint8Array {
-  let capacity = 0
-  for (const operation of operations)
-    capacity +=
-      OPERATION_OVERHEAD_BYTES + operation.key.length + (operation.kind === 'put' ? operation.value.length : 0)
-  const writer = new Writer(capacity)
-  for (const operation of operations) {
-    if (operation.kind === 'put') writer.bytes(PUT, operation.key).bytes(VALUE, operation.value)
-    else writer.bytes(DELETE, operation.key)
-  }
-  return writer.finish()
-}
-
-/** Decodes a log record's puts and deletes. Their keys and values share memory with `encoded`. */
-export function decodeOperations(encoded: Uint8Array): DiskOperation[] {
-  const reader = new Reader(encoded)
-  const operations: DiskOperation[] = []
-  for (let field = reader.field(); field !== 0; field = reader.field()) {
-    const key = reader.bytes()
-    operations.push(
-      field === PUT && reader.field() === VALUE ? { kind: 'put', key, value: reader.bytes() } : { kind: 'delete', key }
-    )
-  }
-  return operations
 }
 
 const after = (segment: number, end: number, isLast: boolean): Position =>
@@ -73,23 +35,22 @@ export function encodeRecord(
   salt: number,
   at: Position,
   extents: readonly Uint8Array[],
-  operations: readonly DiskOperation[],
+  operations: Buffer,
   endsAt: number
 ): LogRecord {
-  const encoded = encodeOperations(operations)
   const extentsBytes = extents.reduce((sum, { length }) => sum + length, 0)
-  const end = at.offset + HEADER_BYTES + extentsBytes + encoded.length
+  const end = at.offset + HEADER_BYTES + extentsBytes + operations.length
   const header = Buffer.allocUnsafe(HEADER_BYTES)
   const fields = new DataView(header.buffer, header.byteOffset, HEADER_BYTES)
   fields.setUint32(SALT, salt)
   fields.setUint32(SEGMENT, at.segment)
   fields.setUint32(OFFSET, at.offset)
   fields.setUint32(EXTENTS_BYTES, extentsBytes)
-  fields.setUint32(OPERATIONS_BYTES, encoded.length)
+  fields.setUint32(OPERATIONS_BYTES, operations.length)
   fields.setUint32(IS_LAST, Number(end >= endsAt))
-  fields.setUint32(OPERATIONS_CRC, crc32(encoded))
+  fields.setUint32(OPERATIONS_CRC, crc32(operations))
   fields.setUint32(HEADER_CRC, crc32(header, 0, 0, HEADER_CRC))
-  return { at, next: after(at.segment, end, end >= endsAt), operations, encoded, parts: [header, ...extents, encoded] }
+  return { at, next: after(at.segment, end, end >= endsAt), operations, parts: [header, ...extents, operations] }
 }
 
 /**
@@ -120,19 +81,17 @@ export function decodeRecord(
   const end = start + file.readUInt32BE(at.offset + OPERATIONS_BYTES)
   if (end > file.length || crc32(file, 0, start, end) !== file.readUInt32BE(at.offset + OPERATIONS_CRC))
     return undefined
-  // Copied, because a view would keep the entire file in memory.
-  const encoded = Buffer.from(file.subarray(start, end))
-  const operations = decodeOperations(encoded)
-  const own = operations
-    .flatMap(extentsOf)
-    .filter(({ segment, offset }) => segment === at.segment && offset > at.offset)
-  const hasDamagedValue = own.some(({ offset, length, crc }) => crc32(file, 0, offset, offset + length) !== crc)
+  const operations = file.subarray(start, end)
+  let hasDamagedValue = false
+  for (const cursor = new OperationCursor(operations); cursor.next();) {
+    const own = cursor.extents.filter(({ segment, offset }) => segment === at.segment && offset > at.offset)
+    hasDamagedValue ||= own.some(({ offset, length, crc }) => crc32(file, 0, offset, offset + length) !== crc)
+  }
   if (hasDamagedValue && !wasDurable()) return undefined
   return {
     at,
     next: after(at.segment, end, file.readUInt32BE(at.offset + IS_LAST) === 1),
     operations,
-    encoded,
     parts: [file.subarray(at.offset, end)]
   }
 }

@@ -3,7 +3,7 @@
  * place of the value.
  */
 import { Reader, unlessUndecodable, type Writer } from '../../base/index.ts'
-import { decodeWithChecksum, encodeWithChecksum } from '../../core/disk-format/index.ts'
+import { decodeWithChecksum } from '../../core/disk-format/index.ts'
 import type { Damage, DiskEntry, ValueHead } from '../../ports/index.ts'
 import { attempt, decodeOrCorrupt } from './errors.ts'
 
@@ -37,20 +37,16 @@ export const sizeOf = (chunks: readonly Chunk[]): number => chunks.reduce((sum, 
 const MARK = 0x7f
 const MARK_AT = 4
 
-export const isReference = (stored: Uint8Array): boolean => stored.length > MARK_AT && stored[MARK_AT] === MARK
+export const isReference = (stored: Uint8Array, start = 0, end = stored.length): boolean =>
+  end - start > MARK_AT && stored[start + MARK_AT] === MARK
 
-/** Enough for a value's head and one extent. Unused bytes stay in memory with the reference, until a checkpoint. */
-const USUAL_BYTES = 48
-
-export function encodeReference(key: Uint8Array, chunks: readonly Chunk[]): Buffer {
-  const write = (writer: Writer): void => {
-    writer.varint(MARK)
-    for (const chunk of chunks) {
-      if (isExtent(chunk)) writer.uint(2, chunk.segment).varint(chunk.offset).varint(chunk.length).varint(chunk.crc)
-      else writer.bytes(1, chunk)
-    }
+/** Writes the part of a reference that follows its checksum. */
+export function writeReference(writer: Writer, chunks: readonly Chunk[]): void {
+  writer.varint(MARK)
+  for (const chunk of chunks) {
+    if (isExtent(chunk)) writer.uint(2, chunk.segment).varint(chunk.offset).varint(chunk.length).varint(chunk.crc)
+    else writer.bytes(1, chunk)
   }
-  return encodeWithChecksum(key, write, USUAL_BYTES)
 }
 
 /** Decodes a stored value into chunks, whether it is a reference or not. @throws {DiskError} */
@@ -59,23 +55,26 @@ export function decodeChunks({ key, value }: DiskEntry): Chunk[] {
   return decodeOrCorrupt(() => decodeWithChecksum(key, value, readChunks))
 }
 
-/**
- * Decodes the extents of a reference without verifying the reference's checksum. Only for a reference that was just
- * encoded, or is in a verified log record.
- */
-export const trustedExtentsOf = (reference: Uint8Array): Extent[] =>
-  readChunks(new Reader(reference, MARK_AT)).filter(isExtent)
+/** The extents of the reference between `start` and `end`, whose checksum is not verified. @throws {DecodeError} */
+export function trustedExtentsOf(bytes: Uint8Array, start: number, end: number): Extent[] {
+  const extents: Extent[] = []
+  const reader = new Reader(bytes, start + MARK_AT + 1, end)
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field === 1) reader.skip()
+    else extents.push(readExtent(reader))
+  }
+  return extents
+}
+
+function readExtent(reader: Reader): Extent {
+  return { segment: reader.uint(), offset: reader.varint(), length: reader.varint(), crc: reader.varint() }
+}
 
 function readChunks(reader: Reader): Chunk[] {
   const chunks: Chunk[] = []
   reader.varint()
-  for (let field = reader.field(); field !== 0; field = reader.field()) {
-    chunks.push(
-      field === 1
-        ? reader.bytes()
-        : { segment: reader.uint(), offset: reader.varint(), length: reader.varint(), crc: reader.varint() }
-    )
-  }
+  for (let field = reader.field(); field !== 0; field = reader.field())
+    chunks.push(field === 1 ? reader.bytes() : readExtent(reader))
   return chunks
 }
 

@@ -117,20 +117,20 @@ export class SegmentLog implements Disk {
     this.#writer.add({ kind: 'clear', range, done, isAwaited })
   }
 
-  /** Opens a point-in-time view of the disk. @param range the only keys that will be read; default: all */
-  readView(range?: KeyRange): LogReadView {
+  /** Opens a point-in-time view of the disk. @param ranges the only keys that will be read; default: all */
+  readView(ranges?: readonly KeyRange[]): LogReadView {
     const { memtable, segments } = this.#writer
     return new LogReadView(
       this.#parts.database,
       this.#parts.files,
-      memtable.freeze(range),
+      memtable.freeze(ranges),
       segments,
       this.#largeValueBytes
     )
   }
 
   readRanges(reads: readonly RangeRead[], done: RangesDone, given?: ReadView): void {
-    const readView = (given as LogReadView | undefined) ?? attempt(() => this.readView(spanOf(reads)))
+    const readView = (given as LogReadView | undefined) ?? attempt(() => this.readView(reads))
     if (readView instanceof DiskError) {
       this.#parts.files.readLater([], () => {
         done(readView)
@@ -243,13 +243,4 @@ export class SegmentLog implements Disk {
   finish(rejection: DiskError, done: DiskDone): void {
     this.#writer.close(rejection, done)
   }
-}
-
-/** The smallest range that covers all of `ranges`. Undefined if there are none. */
-function spanOf(ranges: readonly KeyRange[]): KeyRange | undefined {
-  if (ranges.length === 0) return undefined
-  return ranges.reduce((span, { from, to }) => ({
-    from: Buffer.compare(from, span.from) < 0 ? from : span.from,
-    to: Buffer.compare(to, span.to) > 0 ? to : span.to
-  }))
 }

@@ -1,7 +1,7 @@
 import { assert } from '../../base/index.ts'
 import { DiskError, START_AS_NEW_NODE, touches } from '../../ports/index.ts'
 import type { Disk, DiskDone, DiskJob, DiskOperation, SegmentFiles } from '../../ports/index.ts'
-import { putCheckpoint, putLength, putReferrers, readCheckpoint } from './checkpoint-records.ts'
+import { putCheckpoint, putLength, readCheckpoint, withReferrers } from './checkpoint-records.ts'
 import type { SegmentLogOptions } from './options.ts'
 import { Memtable } from './memtable.ts'
 import { encodeRecord } from './record.ts'
@@ -193,7 +193,7 @@ export class LogWriter {
     const builder = new RecordBuilder(segments, this.#written, this.#options)
     if (job.kind === 'move') job.build(builder)
     else for (const operation of job.operations) builder.add(operation)
-    const record = encodeRecord(this.#salt, segments.end, builder.extents, builder.operations, segments.endsAt)
+    const record = encodeRecord(this.#salt, segments.end, builder.extents, builder.operations.finish(), segments.endsAt)
     if (job.kind === 'write') this.appendedBytes += sizeOf(record.parts)
     this.#files.write(
       record.at.segment,
@@ -219,9 +219,9 @@ export class LogWriter {
     }
   }
 
-  #apply({ at, parts, operations, encoded, next }: LogRecord): void {
+  #apply({ at, parts, operations, next }: LogRecord): void {
     if (next.segment !== at.segment) this.#lengths.push(putLength({ ...at, offset: at.offset + sizeOf(parts) }))
-    this.memtable.add(operations, encoded)
+    this.memtable.add(operations)
     this.segments.advance(next)
   }
 
@@ -302,17 +302,15 @@ export class LogWriter {
     const { end } = segments
     const changes = memtable.take()
     this.#isCheckpointing = true
-    this.#database.write(
-      changes.concat(this.#lengths.splice(0), putReferrers(changes, end), putCheckpoint({ ...end, salt: this.#salt })),
-      (error) => {
-        this.#isCheckpointing = false
-        if (error === undefined) {
-          memtable.release()
-          segments.checkpoint = end
-        }
-        done(error)
+    const own = [...this.#lengths.splice(0), putCheckpoint({ ...end, salt: this.#salt })]
+    this.#database.write({ [Symbol.iterator]: () => withReferrers(changes, end, own) }, (error) => {
+      this.#isCheckpointing = false
+      if (error === undefined) {
+        memtable.release()
+        segments.checkpoint = end
       }
-    )
+      done(error)
+    })
   }
 
   /** Fails the writer permanently, because after an error the contents of the files are unknown. */

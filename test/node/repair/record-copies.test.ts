@@ -1,6 +1,11 @@
 import type { Bucket, Revision } from '../../../src/base/index.ts'
-import { dataKey, encodeValueRecord, splitValueRecord } from '../../../src/core/disk-format/index.ts'
-import { describeDamage, encodeReference } from '../../../src/disk/log/reference.ts'
+import {
+  dataKey,
+  encodeValueRecord,
+  encodeWithChecksum,
+  splitValueRecord
+} from '../../../src/core/disk-format/index.ts'
+import { describeDamage, writeReference } from '../../../src/disk/log/reference.ts'
 import { extractRemains, restoreRecord } from '../../../src/node/integrity/repair/record-copies.ts'
 import { storedValue } from '../../../protocols/kv/index.ts'
 import { expect, suite } from '../../harness.ts'
@@ -12,7 +17,9 @@ const recordAt = (revision: number): Buffer =>
 suite('a record without a head', ({ test }) => {
   const record = recordAt(7)
   const [head] = splitValueRecord(key, record)
-  const reference = encodeReference(key, [head!, { segment: 3, offset: 4096, length: 300, crc: 12345 }])
+  const reference = encodeWithChecksum(key, (writer) =>
+    writeReference(writer, [head!, { segment: 3, offset: 4096, length: 300, crc: 12345 }])
+  )
   for (const [name, stored] of Object.entries({ record, reference })) {
     test(`is restored from its own version alone, whichever bit of the ${name} is damaged`, () => {
       for (let bit = 0; bit < 8 * stored.length; bit++) {
