@@ -84,10 +84,11 @@ interface CleaningJob {
   readonly segment: number
   readonly lists: readonly DiskEntry[]
   /**
-   * The keys that may still have a live value in the segment being cleaned, and have not been looked up yet. A key that
-   * was written several times appears once for each write.
+   * The keys that may still have a live value in the segment, and have not been looked up yet, decoded list by list. A
+   * key that was written several times appears once for each write.
    */
-  readonly keys: Uint8Array[]
+  readonly referrers: Iterator<Referrer, undefined>
+  leftCount: number
   /** The number of keys that had to be looked up when this cleaning job began. */
   readonly keyCount: number
   /**
@@ -109,6 +110,21 @@ const listsRead = (first: number, last: number, countMax: number): RangeRead => 
   countMax,
   bytesMax: NO_LIMIT
 })
+
+function tally(lists: readonly DiskEntry[]): { count: number; sizeBytes: number } {
+  const total = { count: 0, sizeBytes: 0 }
+  const skip = (sizeBytes: number): boolean => {
+    total.count++
+    total.sizeBytes += sizeBytes
+    return false
+  }
+  for (const list of lists) decodeReferrers(list, skip)
+  return total
+}
+
+const referrersIn = (lists: readonly DiskEntry[], isWanted?: (sizeBytes: number) => boolean) =>
+  lists.values().flatMap((list) => decodeReferrers(list, isWanted))
+
 const isIn = (segment: number, chunk: Chunk): chunk is Extent => isExtent(chunk) && chunk.segment === segment
 
 /**
@@ -262,43 +278,14 @@ export class SegmentCleaner {
           this.#survey(segmentOfList(orphan.key), false)
           return true
         }
-        return this.#decodeInSteps(segment, lists.toReversed(), [], (referrers) => {
-          if (!segments.isSettled(segment, checkpoint) || (hasFile && !this.#isWorthEmptying(segment, referrers)))
-            return false
-          segments.emptying = segment
-          const keys = referrers.map(({ key }) => key).reverse()
-          return this.#step({
-            segment,
-            lists,
-            keys,
-            keyCount: keys.length,
-            appendedBytes: this.#writer.appendedBytes,
-            hasMoved: false
-          })
-        })
+        if (!segments.isSettled(segment, checkpoint) || (hasFile && !this.#isWorthEmptying(segment, lists)))
+          return false
+        segments.emptying = segment
+        const { appendedBytes } = this.#writer
+        const [referrers, keyCount] = [referrersIn(lists), tally(lists).count]
+        return this.#step({ segment, lists, referrers, keyCount, leftCount: keyCount, appendedBytes, hasMoved: false })
       })
     })
-  }
-
-  /**
-   * Decodes a segment's referrer lists into `decoded`, the last list first. Yields to the event loop between steps, and
-   * calls `next` at the end.
-   * @throws {DiskError}
-   */
-  #decodeInSteps(
-    segment: number,
-    lists: DiskEntry[],
-    decoded: Referrer[],
-    next: (referrers: readonly Referrer[]) => boolean
-  ): boolean {
-    const countMax = this.#takesShortSteps ? decoded.length + this.#options.bulkCountMin : Infinity
-    while (lists.length > 0 && decoded.length < countMax)
-      for (const referrer of decodeReferrers(lists.pop()!)) decoded.push(referrer)
-    if (lists.length === 0) return next(decoded)
-    this.#files.readLater([], () => {
-      this.#continue(segment, () => this.#decodeInSteps(segment, lists, decoded, next))
-    })
-    return true
   }
 
   get #takesShortSteps(): boolean {
@@ -343,23 +330,34 @@ export class SegmentCleaner {
    * Estimated from a size-weighted sample of the keys that point into it.
    * @throws {DiskError}
    */
-  #isWorthEmptying(segment: number, referrers: readonly Referrer[]): boolean {
+  #isWorthEmptying(segment: number, lists: readonly DiskEntry[]): boolean {
     const writtenBytes = attempt(() => this.#writer.segments.writtenBytes(segment))
     if (writtenBytes instanceof DiskError) return true // emptying reports the keys of a missing file
     const liveBytesMax = this.#mayMoveFrom(segment) ? LIVE_SHARE_MAX[this.#mode] * writtenBytes : 0
-    const gapBytes = referrers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / SAMPLE_COUNT
+    // This spares a bulk write the tally, since its young segments are all live.
+    const [first] = liveBytesMax === 0 ? referrersIn(lists) : []
+    if (first !== undefined && this.#isLive(segment, first)) return false
+    const gapBytes = tally(lists).sizeBytes / SAMPLE_COUNT
     const isFull = this.#mode === 'full'
     let [passedBytes, liveBytes, deadCount] = [0, 0, 0]
+    /** For each sampled key, how many samples fall on it. */
+    const weights: number[] = []
+    const isSampled = (sizeBytes: number): boolean => {
+      const count = Math.round((passedBytes + sizeBytes) / gapBytes) - Math.round(passedBytes / gapBytes)
+      passedBytes += sizeBytes
+      return count > 0 && weights.push(count) > 0
+    }
     // On a full disk, sample the segment's keys in sorted order. That is slower, but the keys of a deleted key range
     // are then adjacent, so the estimate of their total size is off by at most one sample.
-    for (const referrer of isFull
-      ? referrers.toSorted((one, other) => Buffer.compare(one.key, other.key))
-      : referrers) {
-      const { sizeBytes } = referrer
-      const sampleCount = Math.round((passedBytes + sizeBytes) / gapBytes) - Math.round(passedBytes / gapBytes)
-      passedBytes += sizeBytes
-      if (sampleCount > 0 && this.#isLive(segment, referrer)) liveBytes += sampleCount * gapBytes
-      else deadCount += sampleCount
+    const samples = isFull
+      ? [...referrersIn(lists)]
+          .sort((one, other) => Buffer.compare(one.key, other.key))
+          .filter(({ sizeBytes }) => isSampled(sizeBytes))
+      : referrersIn(lists, isSampled)
+    for (const referrer of samples) {
+      const weight = weights.shift()!
+      if (this.#isLive(segment, referrer)) liveBytes += weight * gapBytes
+      else deadCount += weight
       if (liveBytes > liveBytesMax) return false
     }
     // On a full disk, the overhead of headers and references alone can make a fully live segment look worth emptying.
@@ -392,7 +390,7 @@ export class SegmentCleaner {
    * @throws {DiskError}
    */
   #step(emptying: CleaningJob): boolean {
-    const { segment, keys } = emptying
+    const { segment } = emptying
     const { appendedBytes } = this.#writer
     const loader = new ValueLoader(this.#files)
     const moves: Reference[] = []
@@ -403,9 +401,10 @@ export class SegmentCleaner {
     const moving = new Set<string>()
     emptying.appendedBytes = appendedBytes
     const lookUp = (): void => {
-      for (let count = 0; count < countMax && leftBytes > 0 && keys.length > 0; count++) {
+      for (let count = 0; count < countMax && leftBytes > 0 && emptying.leftCount > 0; count++) {
         if (moves.length === 0 && count >= deadCountMax) break
-        const live = this.#referenceInto(segment, keys.pop()!)
+        emptying.leftCount--
+        const live = this.#referenceInto(segment, emptying.referrers.next().value!.key)
         if (live === undefined || moving.has(keyText(live.key))) continue
         moving.add(keyText(live.key))
         moves.push({
@@ -423,7 +422,7 @@ export class SegmentCleaner {
     const done = (error: DiskError | undefined): void => {
       this.#continue(segment, () => {
         if (error !== undefined) throw error
-        return isMoved === true && (keys.length > 0 ? this.#step(emptying) : this.#release(emptying))
+        return isMoved === true && (emptying.leftCount > 0 ? this.#step(emptying) : this.#release(emptying))
       })
     }
     loader.loadAsync((error) => {

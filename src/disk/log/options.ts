@@ -25,8 +25,7 @@ export interface SegmentLogOptions {
   readonly checkpointBytes: number
   /**
    * A log record with at least this many operations is a bulk record: it goes to the database without deduplication.
-   * Such a record usually holds a partition's state, whose keys are all different anyway. The segment cleaner uses the
-   * same number as its limit on the keys that it decodes in one step.
+   * Such a record usually holds a partition's state, whose keys are all different anyway.
    */
   readonly bulkCountMin: number
   /**
