@@ -28,6 +28,7 @@ const LAYOUT_EXPIRING = 1
 const LAYOUT_HOLE = 2
 const EXPIRY_BYTES = 6
 const HOLE_BYTES = 8
+const NO_BYTES = Buffer.alloc(0)
 /**
  * A client's string of this many bytes is stored apart from its header, so that the disk can leave it where the Raft
  * log wrote it (`docs/internals/measurements.md`, "Write amplification").
@@ -78,9 +79,7 @@ export function isSeparateValue(key: Uint8Array, { value, typeTag = STRING_TAG }
 /** Like `encodeValueRecord`, but returns two buffers: the header, and the value itself. */
 export function valueRecordParts(key: Uint8Array, stored: StoredValue): Uint8Array[] {
   const { value, revision, expiresAtMs, typeTag } = stored
-  return extendChecksum(encodeValueRecord(key, storedValue(value.subarray(0, 0), revision, expiresAtMs, typeTag)), [
-    value
-  ])
+  return extendChecksum(encodeValueRecord(key, storedValue(NO_BYTES, revision, expiresAtMs, typeTag)), [value])
 }
 
 /**

@@ -10,6 +10,7 @@ import { applyPatch, patchedSize } from './patches.ts'
 import {
   expiryIndexKeyBytes,
   expiryRecordKey,
+  isValueRecord,
   expiryIndexValue,
   recordText,
   treeRecordKey,
@@ -124,6 +125,8 @@ export class EntryWriteSet {
   /** For each record, its newest value in `writes`. This index is filled lazily, when a record is read. */
   readonly #written = new Map<string, StoredValue | undefined>()
   #enteredCount = 0
+  /** Whether `writes` has a client's key. If not, a block need not look up its keys there. */
+  #hasWrittenKey = false
 
   /**
    * @param read reads a record as it was before this log entry
@@ -191,7 +194,8 @@ export class EntryWriteSet {
   ): void {
     // Write this key on its own, outside the block, if it had an expiry or was already written on its own. A block can
     // neither delete an old expiry index entry nor override such a write.
-    if (before?.expiresAtMs !== undefined || this.#isWritten(place.text)) return this.replace(place, before, after)
+    if (before?.expiresAtMs !== undefined || (this.#hasWrittenKey && this.#isWritten(place.text)))
+      return this.replace(place, before, after)
     this.#count(place, before, after)
     block.add(at, place.generation, before !== undefined && after !== undefined, after?.expiresAtMs)
     if (after?.expiresAtMs === undefined) return
@@ -279,6 +283,7 @@ export class EntryWriteSet {
     isOverwrite = before !== undefined && after !== undefined
   ): void {
     this.writes.push({ bucket, key: record, text, value: after, isOverwrite })
+    this.#hasWrittenKey ||= isValueRecord(record)
     if (before?.expiresAtMs === undefined && after?.expiresAtMs === undefined) return
     const counts = this.#counts
     if (after?.expiresAtMs !== undefined) counts.countExpiry(bucket, record, after.expiresAtMs, 1, valueBytesOf(after))

@@ -197,7 +197,7 @@ export class ValueCache {
   }
 
   #dropLarge(text: string): boolean {
-    const cached = this.#large.get(text)
+    const cached = this.#large.size === 0 ? undefined : this.#large.get(text)
     if (cached !== undefined) this.#largeBytes -= largeBytesOf(text, cached.value)
     return cached !== undefined && this.#large.delete(text)
   }

@@ -30,6 +30,23 @@ function build(): { disk: RecordingDisk; commit: GroupCommit; events: string[] }
 }
 
 suite('group commit', ({ test }) => {
+  test('deferred operations are encoded only for the flush, and keep their place in the batch', () => {
+    const { disk, commit, events } = build()
+    commit.put(utf8('a'), utf8('1'))
+    commit.addDeferred(1, () => {
+      events.push('encoded')
+      return [{ kind: 'delete', key: utf8('b') }]
+    })
+    commit.delete(utf8('c'))
+    expect.equal(events, [])
+    commit.afterUrgentFlush(() => {})
+    commit.flush(nowMs)
+    expect.equal(
+      disk.batches[0]?.map(({ key }) => String(key)),
+      ['a', 'b', 'c', 'stamp']
+    )
+  })
+
   test('all writes of one turn form one batch that contains its own number', () => {
     const { disk, commit } = build()
     commit.put(utf8('a'), utf8('1'))

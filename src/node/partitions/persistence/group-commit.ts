@@ -14,9 +14,19 @@ const FLUSH_BYTES_PER_MS_MIN = 16 * 1024
  */
 const PROBE_EVERY_MS = 10_000
 
+/** Encodes operations when the disk asks for them, perhaps more than once. */
+type DeferredOperations = () => readonly DiskOperation[]
+
+function* expand(operations: Batch['operations']): Generator<DiskOperation> {
+  for (const each of operations) {
+    if (typeof each === 'function') yield* each()
+    else yield each
+  }
+}
+
 /** One disk batch, while records are added to it and while it is flushed. */
 class Batch {
-  readonly operations: DiskOperation[] = []
+  readonly operations: Array<DiskOperation | DeferredOperations> = []
   readonly afterDurable: Array<() => void> = []
   readonly atClose: Array<() => void> = []
   readonly number: BatchNumber
@@ -42,11 +52,6 @@ class Batch {
 
   get isEmpty(): boolean {
     return this.operations.length === 0 && this.atClose.length === 0
-  }
-
-  put(key: Uint8Array, value: Uint8Array): void {
-    this.operations.push({ kind: 'put', key, value })
-    this.bytes += value.length
   }
 }
 
@@ -149,7 +154,7 @@ export class GroupCommit {
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
-    this.#gathering.put(key, value)
+    this.add({ kind: 'put', key, value })
   }
 
   /** Like `put`, for a value that consists of `parts`. The parts are not copied (see `MultipartPut`). */
@@ -161,6 +166,12 @@ export class GroupCommit {
     if (operation === undefined) return
     this.#gathering.operations.push(operation)
     this.#gathering.bytes += valueSizeOf(operation)
+  }
+
+  /** Like `add`, for thousands of records: while they waited here, their objects would reach the old generation. */
+  addDeferred(valueBytes: number, encode: DeferredOperations): void {
+    this.#gathering.operations.push(encode)
+    this.#gathering.bytes += valueBytes
   }
 
   delete(key: Uint8Array): void {
@@ -232,7 +243,12 @@ export class GroupCommit {
     batch.begunMs = nowMs
     batch.dueMs = nowMs + batch.bytes / FLUSH_BYTES_PER_MS_MIN
     this.#flushing = batch
-    this.#effects.emit({ kind: 'write-batch', operations: batch.operations })
+    const { operations } = batch
+    const isEncoded = operations.every((each) => typeof each !== 'function')
+    this.#effects.emit({
+      kind: 'write-batch',
+      operations: isEncoded ? operations : { [Symbol.iterator]: () => expand(operations) }
+    })
   }
 
   #isDue(nowMs: number): boolean {

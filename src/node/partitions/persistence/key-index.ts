@@ -22,7 +22,7 @@ import type { ClearedRange, DiskOperation, KeyRange } from '../../../ports/index
 
 const HEAD_BYTES = 2
 const GENERATION_BYTES = 6
-const EMPTY = new Uint8Array(0)
+const EMPTY = Buffer.alloc(0)
 
 /** A client's key in database 0, with the generation of that database in which it was written. */
 export interface IndexedKey {

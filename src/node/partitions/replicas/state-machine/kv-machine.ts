@@ -55,7 +55,6 @@ import type { LogEntry } from '../../../../../protocols/replication/index.ts'
 import type { BucketDoubleBuffer } from '../../persistence/bucket-double-buffer.ts'
 import type { DatabaseBloomFilters } from '../../persistence/database-filters.ts'
 import type { GroupCommit } from '../../persistence/group-commit.ts'
-import { indexOperation } from '../../persistence/key-index.ts'
 import type { ChangeListener } from './change-listener.ts'
 import type { AppliedPosition, KvMachineCore } from './machine.ts'
 import { applyRecoverable } from './recoverable-part.ts'
@@ -65,7 +64,7 @@ import { SliceChanger } from './slice-changer.ts'
 import type { SliceParts } from './slice-changer.ts'
 import { peekStored, readOrPeekStored, readStored } from './stored-values.ts'
 import { decodeEntry } from './undecodable-entry.ts'
-import { DIRTY_OVERHEAD_BYTES, encodeWrite, WriteBack } from './write-back.ts'
+import { DIRTY_OVERHEAD_BYTES, encodeBlock, WriteBack } from './write-back.ts'
 import { isReadError } from '../../../../ports/index.ts'
 import type { DiskOperation, DiskReader } from '../../../../ports/index.ts'
 
@@ -523,12 +522,10 @@ export class KvMachine implements KvMachineCore {
 
   #storeWrites(): void {
     const { commit, writeBuffer, doubleBuffer } = this.#parts
-    for (const block of this.#unstoredBlocks)
-      block.forEachRecord((key, value, isOverwrite) => {
-        const operation = encodeWrite(doubleBuffer, block.bucket, key, value)
-        commit.add(operation)
-        if (isOverwrite !== true) commit.add(indexOperation(operation.key, value !== undefined))
-      })
+    for (const block of this.#unstoredBlocks) {
+      const isBack = doubleBuffer.now[block.bucket] === true // a snapshot may switch the side before the flush
+      commit.addDeferred(block.sizeBytes, () => encodeBlock(block, isBack))
+    }
     if (this.#unstoredBlocks.length > 0) writeBuffer.storeBlocks(this.#unstoredBlocks, commit.gathering)
     this.#unstoredBlocks = []
     new WriteBack(this.#parts, this.#takeWrites()).commit()

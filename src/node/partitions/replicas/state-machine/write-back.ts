@@ -1,6 +1,5 @@
-import type { Bucket } from '../../../../base/index.ts'
-import { encodeValueRecord, isSeparateValue, valueRecordParts } from '../../../../core/disk-format/index.ts'
-import type { StoredValue, UnflushedWrite, WriteBuffer } from '../../../../core/kv/index.ts'
+import { dataKey, encodeValueRecord, isSeparateValue, valueRecordParts } from '../../../../core/disk-format/index.ts'
+import type { AppliedBlock, StoredValue, UnflushedWrite, WriteBuffer } from '../../../../core/kv/index.ts'
 import { MultipartPut } from '../../../../ports/index.ts'
 import type { DiskOperation } from '../../../../ports/index.ts'
 import type { BucketDoubleBuffer } from '../../persistence/bucket-double-buffer.ts'
@@ -20,16 +19,22 @@ interface WriteBackParts {
 }
 
 /** The disk operation that stores a record, or deletes it if `value` is undefined. */
-export function encodeWrite(
-  doubleBuffer: BucketDoubleBuffer,
-  bucket: Bucket,
-  record: Uint8Array,
-  value: StoredValue | undefined
-): DiskOperation {
-  const key = doubleBuffer.dataKey(bucket, record)
+function encodeWrite(key: Uint8Array, value: StoredValue | undefined): DiskOperation {
   if (value === undefined) return { kind: 'delete', key }
   if (isSeparateValue(key, value)) return new MultipartPut(key, valueRecordParts(key, value))
   return { kind: 'put', key, value: encodeValueRecord(key, value) }
+}
+
+/** The operations that store an applied block on one side of its bucket. */
+export function encodeBlock(block: AppliedBlock, isBack: boolean): DiskOperation[] {
+  const operations: DiskOperation[] = []
+  block.forEachRecord((record, value, isOverwrite) => {
+    const key = dataKey(block.bucket, record, isBack)
+    operations.push(encodeWrite(key, value))
+    const indexed = isOverwrite === true ? undefined : indexOperation(key, value !== undefined)
+    if (indexed !== undefined) operations.push(indexed)
+  })
+  return operations
 }
 
 /**
@@ -73,7 +78,7 @@ export class WriteBack {
     let bytes = 0
     while (bytes < bytesMax && !this.isEncoded) {
       const { bucket, key, value, sizeBytes, isOverwrite } = this.#writes[this.#encoded.length]!
-      const operation = encodeWrite(this.#parts.doubleBuffer, bucket, key, value)
+      const operation = encodeWrite(this.#parts.doubleBuffer.dataKey(bucket, key), value)
       this.#encoded.push(operation)
       if (!isOverwrite) this.#indexed.push(indexOperation(operation.key, value !== undefined))
       bytes += DIRTY_OVERHEAD_BYTES + sizeBytes
