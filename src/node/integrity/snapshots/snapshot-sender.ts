@@ -41,7 +41,7 @@ const FRAME_RECORDS_MAX = 256
  * About this many bytes are read from the disk at once. Smaller reads would cost more, because waking the reading
  * thread takes as long as reading 24 KiB.
  */
-const READ_BYTES_TARGET = 128 * 1024
+const READ_BYTES_TARGET = 384 * 1024
 
 /**
  * Generates the frames of a Raft snapshot of one partition: a header, records in key order, and an end marker. All data
