@@ -111,6 +111,15 @@ suite('the export of a backup', ({ test }) => {
     expect.match(await read(world, await openExport(world, 'c')), 'has 0 of the 1 keys of bucket')
   })
 
+  test('ends a page before a bucket that would not fit', async () => {
+    const world = await startGrownCluster('held snapshots', 'abc', 1)
+    for (const key of ['{a}1', '{a}2', '{b}1', '{b}2'])
+      await transact(world, 'a', [{ op: 'set', key: Buffer.from(key), value: Buffer.alloc(200_000) }])
+    await world.run(10_000)
+    const response = await requestExport(world, 'c', { step: 'read', id: await openExport(world), cursor: undefined })
+    expect.is(response.kind === 'page' && decodeSavedKeys(response.keys).length, 2)
+  })
+
   test('treats a wrong count as damage only if the cursor is its own', async () => {
     const world = await startGrownCluster('held snapshots', 'abc', 1)
     const keys = [1, 2, 3, 4].map((number) => Buffer.from(`{tag}${number}`))

@@ -325,16 +325,18 @@ function selectedRanges(counts: PartitionCounters, query: ExportPageQuery): (buc
       .map((database) => valueRecordRange(database, counts.generation(bucket, database), span))
 }
 
-/** Plans the reads from `place` on, over as many buckets as are expected to fill a page. */
+/** Plans the reads from `place` on, over the buckets that should fit in a page. What does not would be read twice. */
 function readsFrom(counts: PartitionCounters, query: ExportPageQuery, place: ExportPosition): BucketRead[] {
   const rangesIn = selectedRanges(counts, query)
   const reads: BucketRead[] = []
   let remainingCount = Math.min(PAGE_COUNT_MAX, (PAGE_BYTES_MAX * counts.keyCount) / Math.max(1, counts.sizeBytes))
-  for (let at: number = place.bucket; at <= query.buckets.last && (remainingCount > 0 || reads.length === 0); at++) {
+  for (let at: number = place.bucket; at <= query.buckets.last; at++) {
     const bucket = toBucket(at)
     if (counts.keyCountIn(bucket) === 0) continue
     const { from, passedCount } = bucket === place.bucket ? place : { from: NOTHING, passedCount: 0 }
     const ranges = rangesIn(bucket).filter(({ to }) => Buffer.compare(from, to) < 0)
+    if (ranges.length > 0) remainingCount -= counts.keyCountIn(bucket) - passedCount
+    if (remainingCount < 0 && reads.length > 0) break
     for (const range of ranges)
       reads.push({
         bucket,
@@ -345,7 +347,6 @@ function readsFrom(counts: PartitionCounters, query: ExportPageQuery, place: Exp
         bytesMax: PAGE_BYTES_MAX,
         givesDamage: true
       })
-    if (ranges.length > 0) remainingCount -= counts.keyCountIn(bucket) - passedCount
   }
   // A large collection fills many pages, and each would otherwise read the following keys in vain.
   return place.inside === undefined ? reads : reads.map((read) => ({ ...read, countMax: 1 }))
