@@ -4,7 +4,7 @@ import { FRAME_LENGTH_BYTES } from '../../ports/index.ts'
 import { CHUNK_BYTES } from './backpressure.ts'
 import { SNAPSHOT_FRAME_SIZE_BYTES_MAX } from '../../../protocols/snapshot/index.ts'
 import { toError } from './errors.ts'
-import { toSink } from './snapshot-sink.ts'
+import { ChunkWriter } from './snapshot-sink.ts'
 import type { WriteScheduler } from './write-scheduler.ts'
 
 /**
@@ -31,8 +31,11 @@ export async function sendSnapshot(
   const response = new SnapshotAckReader(stream)
   using watchdog = setTimeout(() => stream.abort(new Error(`no progress for ${stallMs} ms`)), stallMs).unref()
   try {
-    const chunks = lengthPrefixed(() => watchdog.refresh())
-    const sent = pipe(frames, chunks, toSink(stream, writeScheduler, stallMs))
+    const sent = pipe(
+      frames,
+      (source) => lengthPrefixed(source, () => watchdog.refresh()),
+      (chunks) => new ChunkWriter(stream, writeScheduler).sendAll(chunks, stallMs)
+    )
     // A response that arrives before the last frame was sent is a rejection. Fail with its reason, which says more than
     // the error from the stream reset that follows.
     await Promise.race([sent, response.received.then(() => sent)])
@@ -46,40 +49,36 @@ export async function sendSnapshot(
 }
 
 /** Prefixes each frame with its length, and fills every chunk but the last, because each has a high fixed cost. */
-function lengthPrefixed(
-  onProgress: () => void
-): (source: AsyncIterable<Uint8Array>) => AsyncGenerator<Uint8Array, void, undefined> {
-  return async function* (source) {
-    let chunk = Buffer.allocUnsafe(CHUNK_BYTES)
-    let filledBytes = 0
-    for await (const frame of source) {
-      if (frame.length > SNAPSHOT_FRAME_SIZE_BYTES_MAX) {
-        throw new Error(
-          `a snapshot frame of ${frame.length} bytes was produced, at most ${SNAPSHOT_FRAME_SIZE_BYTES_MAX} are allowed`
-        )
-      }
-      onProgress()
-      const prefix = Buffer.allocUnsafe(FRAME_LENGTH_BYTES)
-      prefix.writeUInt32BE(frame.length)
-      for (let rest of [prefix, frame]) {
-        while (filledBytes + rest.length >= CHUNK_BYTES) {
-          const part = rest.subarray(0, CHUNK_BYTES - filledBytes)
-          if (filledBytes === 0) yield part
-          else {
-            chunk.set(part, filledBytes)
-            yield chunk
-            chunk = Buffer.allocUnsafe(CHUNK_BYTES)
-          }
-          onProgress()
-          filledBytes = 0
-          rest = rest.subarray(part.length)
-        }
-        chunk.set(rest, filledBytes)
-        filledBytes += rest.length
-      }
+async function* lengthPrefixed(source: AsyncIterable<Uint8Array>, onProgress: () => void): AsyncGenerator<Uint8Array> {
+  let chunk = Buffer.allocUnsafe(CHUNK_BYTES)
+  let filledBytes = 0
+  for await (const frame of source) {
+    if (frame.length > SNAPSHOT_FRAME_SIZE_BYTES_MAX) {
+      throw new Error(
+        `a snapshot frame of ${frame.length} bytes was produced, at most ${SNAPSHOT_FRAME_SIZE_BYTES_MAX} are allowed`
+      )
     }
-    if (filledBytes > 0) yield chunk.subarray(0, filledBytes)
+    onProgress()
+    const prefix = Buffer.allocUnsafe(FRAME_LENGTH_BYTES)
+    prefix.writeUInt32BE(frame.length)
+    for (let rest of [prefix, frame]) {
+      while (filledBytes + rest.length >= CHUNK_BYTES) {
+        const part = rest.subarray(0, CHUNK_BYTES - filledBytes)
+        if (filledBytes === 0) yield part
+        else {
+          chunk.set(part, filledBytes)
+          yield chunk
+          chunk = Buffer.allocUnsafe(CHUNK_BYTES)
+        }
+        onProgress()
+        filledBytes = 0
+        rest = rest.subarray(part.length)
+      }
+      chunk.set(rest, filledBytes)
+      filledBytes += rest.length
+    }
   }
+  if (filledBytes > 0) yield chunk.subarray(0, filledBytes)
 }
 
 /** Reads the receiver's response, which comes at the end of the snapshot, or earlier if there is an error. */

@@ -4,32 +4,11 @@ import { toError } from './errors.ts'
 import type { WriteScheduler, Writer } from './write-scheduler.ts'
 
 /**
- * An it-pipe sink that writes each chunk of a snapshot to `stream` when `writeScheduler` allows it. After the last
- * chunk, it closes the stream for writing. An error resets the stream.
- */
-export function toSink(
-  stream: Stream,
-  writeScheduler: WriteScheduler,
-  closeTimeoutMs: number
-): (source: AsyncIterable<Uint8Array>) => Promise<void> {
-  return async (source) => {
-    const writer = new ChunkWriter(stream, writeScheduler)
-    try {
-      for await (const chunk of source) await writer.send(chunk)
-      await stream.close({ signal: AbortSignal.timeout(closeTimeoutMs) })
-    } catch (error) {
-      stream.abort(toError(error))
-      throw error
-    }
-  }
-}
-
-/**
  * Holds one chunk, and passes it on only when the stream has no unsent bytes. So a SWIM probe (a failure detector's
  * ping) on the same connection has to wait for at most one chunk of each snapshot (`docs/internals/measurements.md`, "Bulk
  * data beside probes").
  */
-class ChunkWriter implements Writer {
+export class ChunkWriter implements Writer {
   readonly priority = 'bulk'
   readonly #stream: Stream
   readonly #writeScheduler: WriteScheduler
@@ -55,8 +34,14 @@ class ChunkWriter implements Writer {
     return this.#waiting !== undefined
   }
 
+  /** An it-pipe sink that sends each chunk, and then closes the stream for writing. */
+  async sendAll(chunks: AsyncIterable<Uint8Array>, closeTimeoutMs: number): Promise<void> {
+    for await (const chunk of chunks) await this.#send(chunk)
+    await this.#stream.close({ signal: AbortSignal.timeout(closeTimeoutMs) })
+  }
+
   /** Resolves once the muxer has the chunk. @throws {Error} if the stream closes first */
-  async send(chunk: Uint8Array): Promise<void> {
+  async #send(chunk: Uint8Array): Promise<void> {
     if (this.#stream.writeStatus !== 'writable') throw new Error('the stream closed')
     await new Promise<void>((resolve, reject) => {
       this.#waiting = { chunk, resolve, reject }
