@@ -127,11 +127,7 @@ export class LevelDisk implements Disk {
    * If so, the database is reopened, which deletes the compaction's partial output. Never rejects.
    */
   writeNoop(): Promise<void> {
-    return new Promise((resolve) => {
-      this.write([{ kind: 'delete', key: LAST_KEY }], () => {
-        resolve()
-      })
-    })
+    return new Promise((resolve) => this.write([{ kind: 'delete', key: LAST_KEY }], () => resolve()))
   }
 
   /**
@@ -240,11 +236,7 @@ export class LevelDisk implements Disk {
    * @throws {DiskError}
    */
   async scan(range: KeyRange): Promise<DiskEntry[]> {
-    const found: DiskEntry[] = []
-    for await (const chunk of readChunks(this.#opened, range, SCAN_CHUNK_BYTES)) {
-      for (const entry of chunk) found.push(entry)
-    }
-    return found
+    return (await Array.fromAsync(readChunks(this.#opened, range, SCAN_CHUNK_BYTES))).flat()
   }
 
   /** From now on, a write that finds no space fails instead of waiting for it. */
@@ -257,8 +249,7 @@ export class LevelDisk implements Disk {
    * second call has no further effect.
    */
   async close(): Promise<void> {
-    this.#closed ??= this.#close()
-    await this.#closed
+    await (this.#closed ??= this.#close())
   }
 
   async #close(): Promise<void> {

@@ -1,4 +1,4 @@
-import type { Snapshot } from 'classic-level'
+import type { GetOptions, Snapshot } from 'classic-level'
 import type { DiskEntry, DiskError, ReadView, KeyRange, RangeRead, RangeResult } from '../../ports/index.ts'
 import { toDiskError } from './disk-errors.ts'
 import { readChunks, readValue } from './level-entries.ts'
@@ -15,12 +15,7 @@ export class LevelReadView implements ReadView {
   /**
    * The complete options for a read, built once so that the `level` package does not have to add defaults each time.
    */
-  readonly #options: {
-    readonly snapshot: Snapshot
-    readonly keyEncoding: 'view'
-    readonly valueEncoding: 'view'
-    readonly fillCache: false
-  }
+  readonly #options: GetOptions<Uint8Array, Uint8Array>
 
   constructor(source: Source) {
     this.#source = source

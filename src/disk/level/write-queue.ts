@@ -112,12 +112,7 @@ export class WriteQueue {
 
   #add(job: DiskJob): void {
     const rejection = this.#rejection
-    if (rejection !== undefined) {
-      setImmediate(() => {
-        job.done(rejection)
-      })
-      return
-    }
+    if (rejection !== undefined) return void setImmediate(job.done, rejection)
     assert(this.#waiting.length < JOBS_WAITING_MAX, `more than ${JOBS_WAITING_MAX} writes wait for the disk`)
     this.#waiting.push(job)
     this.#next()
@@ -145,13 +140,7 @@ export class WriteQueue {
     if (head !== undefined && blocking === undefined && (clear === undefined || this.#hasCleared || isResting)) {
       this.#waiting.shift()
       this.#hasCleared = false
-      this.#run(
-        this.#target.write(head.operations),
-        () => {
-          head.done(undefined)
-        },
-        head
-      )
+      this.#run(this.#target.write(head.operations), () => head.done(undefined), head)
     } else if (clear !== undefined) {
       if (isResting) return
       clear.hasBegun = true

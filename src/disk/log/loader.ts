@@ -18,20 +18,15 @@ const isLoaded = ({ into, crc }: ExtentRead): boolean => crc32(into) === crc
 const describeMismatch = (files: SegmentFiles, { stored, segment, offset, into }: ExtentRead): string =>
   `${files.nameOf(segment)} is damaged in the ${into.length} bytes from ${offset} on, which belong to ${describeKey(stored.key)}`
 
-/** Joins chunks in one buffer. `fill` gets the read of each extent, without which its part stays uninitialized. */
-function concatenate(stored: DiskEntry, chunks: readonly Chunk[], fill: (read: ExtentRead) => void): Uint8Array {
+/** Joins chunks in one buffer. The part of each extent stays uninitialized, and its read is added to `reads`. */
+function concatenate(stored: DiskEntry, chunks: readonly Chunk[], reads: ExtentRead[]): Uint8Array {
   const value = Buffer.allocUnsafe(sizeOf(chunks))
   let at = 0
   for (const chunk of chunks) {
-    if (isExtent(chunk))
-      fill({
-        stored,
-        segment: chunk.segment,
-        offset: chunk.offset,
-        crc: chunk.crc,
-        into: value.subarray(at, at + chunk.length)
-      })
-    else value.set(chunk, at)
+    if (isExtent(chunk)) {
+      const { segment, offset, length, crc } = chunk
+      reads.push({ stored, segment, offset, crc, into: value.subarray(at, at + length) })
+    } else value.set(chunk, at)
     at += chunk.length
   }
   return value
@@ -43,10 +38,13 @@ function concatenate(stored: DiskEntry, chunks: readonly Chunk[], fill: (read: E
  */
 export function loadSync(files: SegmentFiles, stored: DiskEntry): Uint8Array {
   try {
-    return concatenate(stored, decodeChunks(stored), (read) => {
+    const reads: ExtentRead[] = []
+    const value = concatenate(stored, decodeChunks(stored), reads)
+    for (const read of reads) {
       files.read(read)
       if (!isLoaded(read)) throw new DiskError('corrupt', describeMismatch(files, read))
-    })
+    }
+    return value
   } catch (error) {
     const isDamage = error instanceof DiskError && error.code === 'corrupt'
     throw isDamage ? new DamageError(describeDamage(stored, error.message)) : error
@@ -88,7 +86,7 @@ export class ValueLoader {
    * @param chunks a subset of the chunks of `stored`
    */
   concatenate(stored: DiskEntry, chunks: readonly Chunk[]): Uint8Array {
-    return concatenate(stored, chunks, (read) => this.#reads.push(read))
+    return concatenate(stored, chunks, this.#reads)
   }
 
   /** Executes the queued reads asynchronously. Damaged values are recorded in `damaged` and do not fail the call. */

@@ -10,15 +10,9 @@ export type RangesDone = (outcome: readonly RangeResult[] | DiskError) => void
 /** Divides a range into the part up to and including `last`, and the rest, in the direction in which it is read. */
 export function divideAfter({ from, to }: KeyRange, last: Uint8Array, reverse = false): [KeyRange, KeyRange] {
   const cut = reverse ? last : Buffer.concat([last, Buffer.of(0)])
-  return reverse
-    ? [
-        { from: cut, to },
-        { from, to: cut }
-      ]
-    : [
-        { from, to: cut },
-        { from: cut, to }
-      ]
+  const below = { from, to: cut }
+  const above = { from: cut, to }
+  return reverse ? [above, below] : [below, above]
 }
 
 /**

@@ -7,6 +7,7 @@ import type {
   KeyRange,
   RangeEntry,
   RangeRead,
+  RangeResult,
   SegmentFiles
 } from '../../ports/index.ts'
 import { attempt } from './errors.ts'
@@ -120,30 +121,18 @@ export class LogReadView implements ReadView {
 
   /** Implements `Disk.readRanges` on this view, merging the memtable with the database. */
   readRanges(reads: readonly RangeRead[], done: RangesDone): void {
-    readMerged(
-      reads,
-      this.#memtable,
-      this.#largeValueBytes,
-      (next, callback) => {
-        this.#database.readRanges(next, callback, this.#readView)
-      },
-      (stored) => {
-        if (stored instanceof DiskError) return done(stored)
-        const loader = new ValueLoader(this.#files)
-        const loaded = stored.map(({ entries }) => entries.map((entry) => loader.entry(entry)))
-        this.#load(loader, (error) => {
-          done(
-            error ??
-              attempt(() =>
-                stored.map(({ isExhausted }, at) => ({
-                  entries: loader.markDamaged(loaded[at]!, reads[at]?.givesDamage),
-                  isExhausted
-                }))
-              )
-          )
-        })
-      }
-    )
+    const read = (next: readonly RangeRead[], callback: RangesDone): void =>
+      this.#database.readRanges(next, callback, this.#readView)
+    readMerged(reads, this.#memtable, this.#largeValueBytes, read, (stored) => {
+      if (stored instanceof DiskError) return done(stored)
+      const loader = new ValueLoader(this.#files)
+      const loaded = stored.map(({ entries }) => entries.map((entry) => loader.entry(entry)))
+      const toResult = ({ isExhausted }: RangeResult, at: number): RangeResult => ({
+        entries: loader.markDamaged(loaded[at]!, reads[at]?.givesDamage),
+        isExhausted
+      })
+      this.#load(loader, (error) => done(error ?? attempt(() => stored.map(toResult))))
+    })
   }
 
   /**
@@ -152,10 +141,7 @@ export class LogReadView implements ReadView {
    */
   #load(loader: ValueLoader, done: DiskDone): void {
     if (loader.isEmpty) done(this.#closed)
-    else
-      loader.loadAsync((error) => {
-        done(this.#closed ?? error)
-      })
+    else loader.loadAsync((error) => done(this.#closed ?? error))
   }
 
   close(): void {

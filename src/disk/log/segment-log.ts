@@ -120,23 +120,13 @@ export class SegmentLog implements Disk {
   /** Opens a point-in-time view of the disk. @param ranges the only keys that will be read; default: all */
   readView(ranges?: readonly KeyRange[]): LogReadView {
     const { memtable, segments } = this.#writer
-    return new LogReadView(
-      this.#parts.database,
-      this.#parts.files,
-      memtable.freeze(ranges),
-      segments,
-      this.#largeValueBytes
-    )
+    const { database, files } = this.#parts
+    return new LogReadView(database, files, memtable.freeze(ranges), segments, this.#largeValueBytes)
   }
 
   readRanges(reads: readonly RangeRead[], done: RangesDone, given?: ReadView): void {
     const readView = (given as LogReadView | undefined) ?? attempt(() => this.readView(reads))
-    if (readView instanceof DiskError) {
-      this.#parts.files.readLater([], () => {
-        done(readView)
-      })
-      return
-    }
+    if (readView instanceof DiskError) return this.#parts.files.readLater([], () => done(readView))
     readView.readRanges(reads, (outcome) => {
       if (given === undefined) readView.close()
       done(outcome)

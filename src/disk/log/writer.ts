@@ -142,12 +142,7 @@ export class LogWriter {
 
   add(job: Job): void {
     const rejection = this.#rejection
-    if (rejection !== undefined) {
-      this.#files.readLater([], () => {
-        job.done(rejection)
-      })
-      return
-    }
+    if (rejection !== undefined) return this.#files.readLater([], () => job.done(rejection))
     assert(this.#jobs.length < JOBS_WAITING_MAX, 'too many writes wait for the disk')
     this.#jobs.push(job)
     this.#proceed()
