@@ -69,6 +69,12 @@ suite('the routing batcher', ({ test }) => {
     expect.equal([clients.send(1), clients.send(0, RETURN_MS)], [0, 1])
   })
 
+  test('lets a patient request wait longer for the batch in flight', () => {
+    const clients = new SimulatedClientPool(80, 80)
+    clients.batcher.add({ batch: 0, batchedAtMs: 0 }, clients.nowMs, 5)
+    expect.equal([clients.send(0), clients.send(0, 4 * RETURN_MS), clients.send(0, RETURN_MS)], [0, 0, 1])
+  })
+
   test('does not delay a few clients, nor a large batch', () => {
     const clients = new SimulatedClientPool(1, 10)
     expect.is(clients.send(300), 300)

@@ -12,6 +12,8 @@ const BATCH_SIZE_MAX = 256
  * between the kinds, so a batch of one kind would wait for clients that wait elsewhere.
  */
 const MIXED_COUNT_MAX = 256
+/** A master runs no program until the previous batch is applied, so sending one earlier only makes batches smaller. */
+const PROGRAM_PATIENCE = 5
 
 /**
  * Detects that all recent requests went to the same master. Batching is then unnecessary, because they share network
@@ -69,7 +71,7 @@ export class RequestBatchPolicy {
     if (isPointRead(request) && !this.#readStreak.isLong) this.#reads.add(request, nowMs)
     else if (isSmallWrite(request) && this.#batchesWrites) this.#writes.add(request, nowMs)
     else if (this.#mixedCount === 0 || !isSmallProgram(request)) return false
-    else if (!isClaim(request)) this.#writes.add(request, nowMs)
+    else if (!isClaim(request)) this.#writes.add(request, nowMs, PROGRAM_PATIENCE)
     else this.#writes.leave() // the batch in flight may be waiting for this claim
     if (request.write !== undefined && this.#mixedCount > 0) this.#mixedCount--
     request.isBatched = true
