@@ -187,6 +187,7 @@ class SegmentLogSimulation {
     this.counts.damages++
     this.#model.isDamaged = true
     this.files.damage(FILE_DAMAGES[this.#random.below(FILE_DAMAGES.length)] ?? 'flipped-bit')
+    if (this.#random.chance(1, 3)) this.#crash('killed') // the next append would overwrite a stray record
   }
 
   #request(): void {

@@ -9,7 +9,7 @@ const mutant = (id: string, about: string, breaks: string, file: string, find: s
   id,
   area: 'storage',
   scenarioKind: 'segment-log',
-  seedsMax: 1000,
+  seedsMax: 4000,
   about,
   breaks,
   file: `src/disk/log/${file}.ts`,
