@@ -44,9 +44,9 @@ export class RoutingBatcher<Request extends BatchedRequest> {
     return this.#rule.nextDeadlineMs
   }
 
-  /** @param patience the request may wait for this multiple of `returnMsMax`, even if there is no queueing delay */
-  add(request: Request, nowMs: number, patience = 1): void {
-    const waitMsMax = Math.max(patience * this.#returnMsMax, QUEUEING_FACTOR * this.#queueing.meanMs)
+  /** @param waitFactor the request may wait for this multiple of `returnMsMax`, even if there is no queueing delay */
+  add(request: Request, nowMs: number, waitFactor = 1): void {
+    const waitMsMax = Math.max(waitFactor * this.#returnMsMax, QUEUEING_FACTOR * this.#queueing.meanMs)
     this.#rule.setWaiting(this.#waiting.push(request), waitMsMax, nowMs)
   }
 

@@ -69,7 +69,7 @@ suite('the routing batcher', ({ test }) => {
     expect.equal([clients.send(1), clients.send(0, RETURN_MS)], [0, 1])
   })
 
-  test('lets a patient request wait longer for the batch in flight', () => {
+  test('lets a request with a higher wait factor wait longer for the batch in flight', () => {
     const clients = new SimulatedClientPool(80, 80)
     clients.batcher.add({ batch: 0, batchedAtMs: 0 }, clients.nowMs, 5)
     expect.equal([clients.send(0), clients.send(0, 4 * RETURN_MS), clients.send(0, RETURN_MS)], [0, 0, 1])

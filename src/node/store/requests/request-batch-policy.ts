@@ -13,7 +13,7 @@ const BATCH_SIZE_MAX = 256
  */
 const MIXED_COUNT_MAX = 256
 /** A master runs no program until the previous batch is applied, so sending one earlier only makes batches smaller. */
-const PROGRAM_PATIENCE = 5
+const PROGRAM_WAIT_FACTOR = 5
 
 /**
  * Detects that all recent requests went to the same master. Batching is then unnecessary, because they share network
@@ -71,7 +71,7 @@ export class RequestBatchPolicy {
     if (isPointRead(request) && !this.#readStreak.isLong) this.#reads.add(request, nowMs)
     else if (isSmallWrite(request) && this.#batchesWrites) this.#writes.add(request, nowMs)
     else if (this.#mixedCount === 0 || !isSmallProgram(request)) return false
-    else if (!isClaim(request)) this.#writes.add(request, nowMs, PROGRAM_PATIENCE)
+    else if (!isClaim(request)) this.#writes.add(request, nowMs, PROGRAM_WAIT_FACTOR)
     else this.#writes.leave() // the batch in flight may be waiting for this claim
     if (request.write !== undefined && this.#mixedCount > 0) this.#mixedCount--
     request.isBatched = true
