@@ -79,7 +79,7 @@ export function limitYoungGeneration(heapBudgetBytes: number, hasAmpleMemory: bo
   if (/semi.space.size/.test([...process.execArgv, process.env['NODE_OPTIONS']].join(' '))) return
   // Run young collections on one thread: with so few objects, waking helper threads costs more than it saves.
   setFlagsFromString('--no-parallel-scavenge')
-  // After one burst of survivors, V8 would allocate that code's objects as old ones, which keep young ones alive.
+  // One long scan would make V8 pretenure the short-lived objects of all later ones, which slows down scavenges.
   setFlagsFromString('--no-allocation-site-pretenuring')
   let factor = 2
   const setFactor = (wanted: number): void => {

@@ -56,7 +56,7 @@ export class TreeNode {
   #offsets: number[] | undefined
   #counts: number[] | undefined
   #size: number | undefined
-  /** The ids that were used. A `Map` internalizes each new string that it gets, which takes ten times a lookup. */
+  /** Caches `idAt`, because V8 internalizes each new string that is looked up in a `Map`. */
   #ids: Array<ByteString | undefined> | undefined
   /**
    * The `withItems` edit that produced this leaf, linked to the earlier edits. A leaf that was not produced by an edit

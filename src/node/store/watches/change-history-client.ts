@@ -56,13 +56,13 @@ export type PullTarget = Pick<PullRequest, 'bucket' | 'after' | 'range'>
 export class ChangeHistoryPull {
   readonly wanted: PullTarget
   readonly done: (result: PullResult) => void
-  /** The id of the request in flight. 0 during the pause between two passes over the nodes. */
+  /** The id of the request in flight, or 0 during the backoff before a retry. */
   id = 0
   peer: PeerId | undefined
   sentMs = 0
   dueMs = 0
   arrivedBytes = 0
-  /** The nodes that it has queried in the current pass over all nodes. */
+  /** The peers already tried since the last backoff. */
   queried: PeerId[] = []
   /**
    * Whether a replica has reported that it no longer has the requested changes. The nodes are queried one after
