@@ -41,6 +41,7 @@ const BLOCK_MAX = {
 } as const
 const NO_BYTES = Buffer.alloc(0)
 
+const sizeOf = (blocks: readonly UnsentBlock[]): number => blocks.reduce((sum, { keys }) => sum + keys.length, 0)
 const isSinglePart = ({ part }: NewKey): boolean => part === undefined || (part.number === 0 && part.isLast)
 
 /** A key to write. `value: undefined` deletes it, which requires the writer's `replace` option. */
@@ -101,6 +102,7 @@ export class BlockWriter {
   #idleTimer: NodeJS.Timeout | undefined
   readonly #unsent: Array<UnsentBlock & { readonly keyCount: number }> = []
   #runningCount = 0
+  #runningBytes = 0
   #load: number = LOAD.first
   readonly #totals = { writtenCount: 0, keptCount: 0, expiredCount: 0, deletedCount: 0 }
   /** Never a `GoKeyDbError`: `walk` would take a temporary one for a lost export, and retry after the timeout. */
@@ -145,7 +147,7 @@ export class BlockWriter {
   /** Like `add`, for encoded and sorted keys, which it does not copy. No other call may get the same keys. */
   async addSorted(keys: Buffer): Promise<void> {
     await this.#begin()
-    await this.#until(() => this.#unsent.reduce((sum, block) => sum + block.keys.length, 0) < REQUEST.sizeBytes)
+    await this.#until(() => sizeOf(this.#unsent) < REQUEST.sizeBytes)
     const decoded = hasCollections(keys) ? decodeSavedKeys(keys) : undefined
     this.#cut(decoded === undefined ? keys : encodeSavedKeys(decoded.filter(isSinglePart)))
     this.#pump()
@@ -232,16 +234,23 @@ export class BlockWriter {
   /** Starts as many requests as the adaptive limit on requests in flight (`#load`) allows. */
   #pump(): void {
     try {
-      while (this.#failure === undefined && this.#runningCount < Math.round(this.#load / this.#requestShare)) {
+      while (this.#failure === undefined && this.#isBelowLoad) {
         const request = this.#nextRequest()
         if (request.length === 0) return
         this.#idleTimer?.refresh()
-        this.#runningCount++
         void this.#send(request)
       }
     } catch (error) {
       this.#fail(error)
     }
+  }
+
+  /** Bytes count too, because one large value makes a request several times its full size. */
+  get #isBelowLoad(): boolean {
+    return (
+      this.#runningCount < Math.round(this.#load / this.#requestShare) &&
+      this.#runningBytes < this.#load * REQUEST.sizeBytes
+    )
   }
 
   get #requestShare(): number {
@@ -348,6 +357,9 @@ export class BlockWriter {
 
   async #send(request: readonly UnsentBlock[]): Promise<void> {
     const [beganMs, load] = [nowMs(), this.#load]
+    const sizeBytes = sizeOf(request)
+    this.#runningCount++
+    this.#runningBytes += sizeBytes
     try {
       const wasSmooth = await this.#sender.send(request, (bucket, outcome) => this.#onApplied(bucket, outcome))
       // Concurrent slow requests halve the load only once.
@@ -359,6 +371,7 @@ export class BlockWriter {
       this.#fail(error)
     }
     this.#runningCount--
+    this.#runningBytes -= sizeBytes
     this.#pump()
     this.#wake()
   }

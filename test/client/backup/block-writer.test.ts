@@ -6,6 +6,7 @@ import type { Cluster, NewKey } from '../../../src/tools/backup/index.ts'
 import { NodePool } from '../../../src/client/http/index.ts'
 import { BLOCKS_BODY_BYTES_MAX, checkBlock, decodeSavedKeys, decodeSentBlocks } from '../../../protocols/kv/index.ts'
 import type { SentBlock } from '../../../protocols/kv/index.ts'
+import { VALUE_BYTES_MAX } from '../../../src/ports/index.ts'
 import { expect, suite } from '../../harness.ts'
 import { keysSent } from './helpers.ts'
 
@@ -75,11 +76,24 @@ suite('the writer of blocks', ({ test }) => {
     const adding = (async () => {
       for (; addedCount < 100; addedCount++) await writer.add([newKey(`k${addedCount}`, value, 1)])
     })().catch(String)
-    while (slots.length < 6) await nextTurn()
+    while (slots.length < 2) await nextTurn()
     await nextTurn()
-    expect.equal([slots, addedCount], [[0, 1, 2, 3, 4, 5], 17])
+    expect.equal([slots, addedCount], [[0, 1], 17])
     await writer.abort()
     expect.match((await adding) ?? '', 'aborted')
+  })
+
+  test('sends the largest values one at a time', async () => {
+    let [runningCount, mostCount] = [0, 0]
+    const cluster = clusterOf(async () => {
+      mostCount = Math.max(mostCount, ++runningCount)
+      for (let count = 0; count < 10; count++) await nextTurn()
+      runningCount--
+      return DONE
+    })
+    const writer = new BlockWriter(cluster, { replace: true })
+    await writer.add([1, 2, 3, 4].map((database) => newKey('key', 'v'.repeat(VALUE_BYTES_MAX), database)))
+    expect.equal([(await writer.end()).writtenCount, mostCount], [4, 1])
   })
 
   test('sends less at a time once the cluster rejects blocks', async () => {
