@@ -55,6 +55,8 @@ export class PartitionCounters {
   readonly #trees = new Map<number, TreeCounts>()
   /** `#databases` and `#buckets`, sorted. Undefined after an entry was added or removed. */
   #sorted: Pick<Catalog, 'databases' | 'buckets'> | undefined
+  /** The last result of `generationsOf` for all buckets of database 0. Undefined after they may have changed. */
+  #generations: readonly number[] | undefined
   /** This field and the next two are totals over all of the partition's buckets. */
   #expiryBytes = 0
   #idempotencyBytes = 0
@@ -83,7 +85,7 @@ export class PartitionCounters {
     }
     for (const { bucket, expiryBytes, idempotencyBytes } of buckets)
       this.countOthers(bucket, expiryBytes, idempotencyBytes)
-    this.#sorted = undefined
+    this.#sorted = this.#generations = undefined
     this.#resetExpiryCounters()
   }
 
@@ -205,6 +207,16 @@ export class PartitionCounters {
    */
   generation(bucket: Bucket, database: number): number {
     return this.#databases.size === 0 ? 0 : (this.#databases.get(idOf(bucket, database))?.generation ?? 0)
+  }
+
+  /** `generation` for each of these buckets. */
+  generationsOf(database: number, { first, last }: BucketRange): readonly number[] {
+    const isWhole = database === 0 && first === this.first && last === this.last
+    if (isWhole && this.#generations?.length === this.#keyCounts.length) return this.#generations
+    const generations: number[] = []
+    for (let bucket = first; bucket <= last; bucket++) generations.push(this.generation(bucket, database))
+    if (isWhole) this.#generations = generations
+    return generations
   }
 
   /**
@@ -378,6 +390,7 @@ export class PartitionCounters {
       entry.clearedBytes += entry.sizeBytes
       entry.keyCount = entry.sizeBytes = 0
       entry.generation++
+      this.#generations = undefined
     }
     for (const database of cleared.keys()) {
       this.expired.onCleared(database)
@@ -411,7 +424,7 @@ export class PartitionCounters {
     }
     for (const { bucket, expiryBytes, idempotencyBytes } of buckets)
       this.countOthers(bucket, -expiryBytes, -idempotencyBytes)
-    this.#sorted = undefined
+    this.#sorted = this.#generations = undefined
     const keyCounts = this.#keyCounts.splice(at - this.first)
     this.#keyCount -= keyCounts.reduce((sum, each) => sum + each, 0)
     this.#sizeBytes = Math.max(0, this.#sizeBytes - sizeBytes)

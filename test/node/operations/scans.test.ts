@@ -564,6 +564,10 @@ suite('a scan', ({ test }) => {
     await world.run(2200)
     keys.delete('many0001')
     await check()
+    await clear(world, 'a', { database: 0 })
+    keys.clear()
+    await fill(world, [...keys.add('few0002').add('many0002')])
+    await check()
   })
 
   test('that comes from memory keeps to the bytes that one turn may return, also after waiting for other scans', async () => {

@@ -1,4 +1,4 @@
-import { BUCKET_COUNT, toBucket } from '../../../../base/index.ts'
+import { BUCKET_COUNT } from '../../../../base/index.ts'
 import type { BucketRange } from '../../../../base/index.ts'
 import { clientKeyOf, hasExpired } from '../../../../core/kv/index.ts'
 import { foundBytes } from '../../../../../protocols/kv/index.ts'
@@ -88,6 +88,12 @@ export class BucketReader {
 
   get hasSkipped(): boolean {
     return this.#skippedCounts.size > 0
+  }
+
+  /** The number of the scan's keys in a source, if the cache has all of them. Otherwise Infinity. */
+  cachedCountIn(source: BucketRange): number {
+    const cachedRange = this.#cache.find(this.#cacheScopeOf(source), this.#span)
+    return cachedRange && containsSpan(cachedRange.span, this.#span) ? cachedRange.countIn(this.#span) : Infinity
   }
 
   /**
@@ -190,10 +196,7 @@ export class BucketReader {
 
   #cacheScopeOf(buckets: BucketRange): CacheScope {
     const { database, reverse } = this.#query
-    const { counts } = this.#queue.machine
-    const generations: number[] = []
-    for (let at: number = buckets.first; at <= buckets.last; at++)
-      generations.push(counts.generation(toBucket(at), database))
+    const generations = this.#queue.machine.counts.generationsOf(database, buckets)
     return { buckets, database, generations, reverse, values: this.#values }
   }
 

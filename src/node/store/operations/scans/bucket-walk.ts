@@ -56,6 +56,11 @@ export class BucketWalk {
     return this.#runAt(0)?.source.first
   }
 
+  /** Whether a walk over several buckets has read nothing yet. */
+  get isAtStart(): boolean {
+    return this.#passedRunCount + this.#keys.length === 0 && this.#buckets.first < this.#buckets.last
+  }
+
   /** Whether the buckets that were passed had fewer than `density` keys of the span each. False after too few reads. */
   isSparserThan(density: number): boolean {
     const bucketCount = (this.bucket ?? this.#nextBucket) - this.#buckets.first
@@ -128,21 +133,26 @@ export class BucketWalk {
   }
 }
 
+/** Reused by `pageOfWalk`. Each number is a key's bucket and index, which sorts several times faster than objects. */
+let places = new Uint32Array(0)
+
 /**
  * The page that a walk over `buckets` would collect.
  * @param all all keys of the query's span in these buckets of database 0, and perhaps in others, in the query's direction
  */
 export function pageOfWalk(all: readonly FoundKey[], query: ScanQuery, { first, last }: BucketRange): ScanResult {
   const { after, reverse } = query
-  // Each number is a key's bucket and index, since a typed array sorts several times faster than objects.
-  const places: number[] = []
-  for (const [at, { key }] of all.entries()) {
+  if (places.length < all.length) places = new Uint32Array(all.length)
+  let count = 0
+  for (let at = 0; at < all.length; at++) {
+    const { key } = all[at]!
     const bucket = bucketOf(key)
     const isPassed = bucket === first && after !== undefined && compareKeys(key, after) * (reverse ? -1 : 1) <= 0
-    if (bucket >= first && bucket <= last && !isPassed) places.push(bucket * all.length + at)
+    if (bucket >= first && bucket <= last && !isPassed) places[count++] = bucket * all.length + at
   }
+  places.subarray(0, count).sort()
   const sorted: FoundKey[] = []
-  for (const place of new Uint32Array(places).sort()) sorted.push(all[place % all.length]!)
+  for (let at = 0; at < count; at++) sorted.push(all[places[at]! % all.length]!)
   const keys = sorted.slice(0, countOfFullPage(sorted, query))
   const end = keys.length < sorted.length ? keys.at(-1)!.key : undefined
   return { kind: 'scan', keys, last: end === undefined ? last : bucketOf(end), after: end }

@@ -194,6 +194,10 @@ export class CachedRange {
     return { keys, end: keys.length === countMax || sizeBytes > bytesMax ? 'limit' : 'cached-range' }
   }
 
+  countIn({ from, to }: KeySpan): number {
+    return Math.abs(this.#countBefore(to) - this.#countBefore(from))
+  }
+
   /**
    * Returns the cached keys from the start of `span` on (`keys`), and the last cached key before that start (`passed`).
    * Does not change the range.

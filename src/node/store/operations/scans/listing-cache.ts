@@ -217,4 +217,4 @@ const isSameScope = (subject: CacheScope, { buckets, database, generations, reve
   subject.database === database &&
   subject.reverse === reverse &&
   subject.values === values &&
-  subject.generations.every((generation, at) => generation === generations[at])
+  (subject.generations === generations || subject.generations.every((generation, at) => generation === generations[at]))

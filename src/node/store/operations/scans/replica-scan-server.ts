@@ -231,7 +231,7 @@ class ReplicaScan {
 
   /**
    * If the walk finds so few keys that most seeks are in vain, lists the whole span in byte order, and takes the page
-   * from that. The listing covers the partition, so that all pages use one cached range. The walk continues if the
+   * from that. If such a listing is cached, the walk need not find that out. The listing covers the partition, so that all pages use one cached range. The walk continues if the
    * listing fails or is incomplete.
    * @returns whether the listing has begun
    */
@@ -240,9 +240,12 @@ class ReplicaScan {
     const { first, last } = queue.machine.counts
     const bucketCount = last - first + 1
     const countMax = Math.min(SPARSE_KEYS_MAX.perBucket * bucketCount, SPARSE_KEYS_MAX.perPageKey * query.countMax)
-    if (this.#hasListedSpan || !walk.isSparserThan(countMax / bucketCount / 2)) return false
-    this.#hasListedSpan = true
+    const isSparse = walk.isSparserThan(countMax / bucketCount / 2)
+    if (this.#hasListedSpan || !(isSparse || walk.isAtStart)) return false
     const whole = { ...query, order: 'bytes', buckets: { first, last }, after: undefined, countMax } as const
+    if (!isSparse && new BucketReader(this.#listings, queue, whole).cachedCountIn(whole.buckets) >= countMax)
+      return false
+    this.#hasListedSpan = true
     const task = { ...this.#task, query: whole }
     if (!usesIndex(task, whole.buckets)) return false
     new ReplicaScan(this.#node, this.#listings, this.#totals, task, this.#sliceVersion, (listed) => {
