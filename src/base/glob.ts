@@ -39,6 +39,11 @@ export class Glob {
     this.prefix = Buffer.from(tokens.slice(0, Math.min(prefixBytesMax, end < 0 ? Infinity : end)) as number[])
   }
 
+  /** Whether everything that begins with `prefix` matches. */
+  get isPrefixOnly(): boolean {
+    return this.#tokens.length === this.prefix.length + 1 && this.#tailAt === this.#tokens.length
+  }
+
   /** Compiles a character class such as `[a-c]`. @returns the position at which it ends */
   #addClass(pattern: Uint8Array, start: number): number {
     const isNegated = pattern[start] === CARET

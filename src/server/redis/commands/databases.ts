@@ -6,7 +6,6 @@ import { bucketOf, tagBucket } from '../../../core/placement/index.ts'
 import { errorReply, OK } from '../../../core/redis/index.ts'
 import type { ScanResponse, ScannedKey, ScanRequest } from '../../../ports/index.ts'
 import { CommandError, failureReply, SYNTAX } from '../errors.ts'
-import { replyBytes } from '../resp/outgoing.ts'
 import { EncodedList, latin1 } from '../resp/reply-writer.ts'
 import { integer, required, word } from './arguments.ts'
 import { exclusive, listedBuckets } from './command.ts'
@@ -64,6 +63,7 @@ function filterExpired(
 ): void {
   const timeMs = command.store.timeMs()
   const doubtful = keys.filter(({ expiresAtMs = Infinity }) => expiresAtMs <= timeMs)
+  if (doubtful.length === 0) return use(keys)
   const ended = new Set<ScannedKey>()
   const readNext = (): void => {
     const found = doubtful.pop()
@@ -81,7 +81,7 @@ function filterExpired(
 }
 
 /**
- * Filters keys by a glob. Yields when the time slice ends, because matching one long key can take milliseconds if the
+ * Filters keys with a glob's prefix by the glob. Yields when the time slice ends, because matching one long key can take milliseconds if the
  * pattern has text between two `*`.
  */
 function match(
@@ -99,7 +99,7 @@ function match(
       if (slice.isOver) return session.permit.awaitSlice(proceed, 'wait')
       for (const end = glob.searchedLength > 0 ? at + 1 : keys.length; at < end; at++) {
         const { key, expiresAtMs = 0 } = keys[at]!
-        if (!glob.matches(key)) continue
+        if (!glob.isPrefixOnly && !glob.matches(key)) continue
         found.push(key)
         expiries.push(expiresAtMs)
       }
@@ -122,15 +122,16 @@ function scan(args: Args, command: ExclusiveContext): void {
     else throw new CommandError(SYNTAX)
   }
   limit = Math.min(PAGE_KEY_COUNT_MAX, Math.max(limit, command.scanCountMin ?? 1))
-  const isWanted = ({ type }: ScannedKey): boolean => wanted === undefined || wanted === (type ?? 'string')
+  const isWanted = ({ type }: ScannedKey): boolean => wanted === (type ?? 'string')
   const glob = compileGlob(pattern)
   const fetchPage = (): void => {
     page(command, { prefix: glob.prefix, limit, cursor, hasNumericCursor: true }, (keys, next, bounds) => {
       if (next === '0') fetchPage() // the scan made no progress, and a client would take cursor 0 for the end
       else
-        match(command, keys.filter(isWanted), glob, (matches, expiries) => {
-          const found = matches.map(latin1) // a view would retain the scan's page
-          const rejection = command.listed && command.reserve(replyBytes(found))
+        match(command, wanted === undefined ? keys : keys.filter(isWanted), glob, (matches, expiries) => {
+          const found = new EncodedList()
+          const sizeBytes = found.add(matches)
+          const rejection = command.listed && command.reserve(sizeBytes)
           if (rejection !== undefined) return command.done(rejection)
           const [start, end] = bounds ?? []
           command.listed?.({
@@ -142,7 +143,7 @@ function scan(args: Args, command: ExclusiveContext): void {
             firstBucket: command.database === 0 ? start?.bucket : undefined,
             lastBucket: command.database === 0 ? end?.bucket : undefined
           })
-          command.done([next ?? '0', found])
+          command.done([next ?? '0', found.reply()])
         })
     })
   }
@@ -188,8 +189,10 @@ function allKeys(args: Args, command: ExclusiveContext): void {
  */
 function randomKey(_args: Args, command: ExclusiveContext): void {
   const { database } = command
+  // Chosen first, so that the rest of the sample is mostly not needed.
+  const index = randomInt(SAMPLE_KEY_COUNT)
   const pick = (keys: readonly ScannedKey[]): void => {
-    command.done(keys[randomInt(Math.max(1, keys.length))]?.key ?? null)
+    command.done((keys[index] ?? keys[randomInt(Math.max(1, keys.length))])?.key ?? null)
   }
   const own = listedBuckets(command) ?? [ALL_BUCKETS]
   const at = randomInt(Math.max(1, own.length))
@@ -202,11 +205,13 @@ function randomKey(_args: Args, command: ExclusiveContext): void {
     const use = (more: readonly ScannedKey[], next: string | undefined): void => {
       const found = keys.concat(more)
       if (next === undefined) parts.shift()
-      if (found.length < SAMPLE_KEY_COUNT && parts[0]?.[0] !== undefined) sample(found, next)
+      if (database === 0 && found.length > index && tagBucket(found[index]!.key) === undefined) pick(found)
+      else if (found.length < SAMPLE_KEY_COUNT && parts[0]?.[0] !== undefined) sample(found, next)
       else if (next === undefined) pick(found)
       else resample(found)
     }
-    page(command, { limit: SAMPLE_KEY_COUNT - keys.length, cursor }, use, parts[0])
+    const count = database === 0 && keys.length <= index ? index + 1 : SAMPLE_KEY_COUNT
+    page(command, { limit: count - keys.length, cursor }, use, parts[0])
   }
   const resample = (keys: readonly ScannedKey[]): void => {
     const lowest = keys[0]!

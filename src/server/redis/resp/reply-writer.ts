@@ -82,15 +82,18 @@ export function encodedText(reply: Reply): string {
     .join('')
 }
 
-/** What a buffer takes in memory besides its bytes. */
-const BUFFER_BYTES = 200
+/** What a string takes in memory besides its bytes. */
+const STRING_BYTES = 32
+/** The most bytes that RESP adds to a bulk string. */
+const FRAMING_BYTES_MAX = 16
+const [DOLLAR, CR, LF] = [0x24, 0x0d, 0x0a]
 
 /**
- * Builds a long array of bulk strings directly in its encoded form, which is the same in RESP2 and RESP3. Kept as a
- * separate `Buffer`, a short string would take six times as much memory.
+ * Builds a long array of short bulk strings, such as keys, directly in its encoded form, which is the same in RESP2 and
+ * RESP3. Kept as a separate `Buffer`, a short string would take six times as much memory.
  */
 export class EncodedList {
-  readonly #parts: Buffer[] = []
+  #text = ''
   #count = 0
 
   /**
@@ -99,14 +102,25 @@ export class EncodedList {
    */
   add(strings: readonly Uint8Array[]): number {
     if (strings.length === 0) return 0
-    const text = strings.map((bytes) => `$${bytes.length}\r\n${latin1(bytes)}\r\n`).join('')
-    this.#parts.push(Buffer.alloc(text.length, text, 'latin1')) // `Buffer.from` would keep a whole pool alive
+    const encoded = Buffer.allocUnsafe(strings.reduce((sum, { length }) => sum + FRAMING_BYTES_MAX + length, 0))
+    let end = 0
+    for (const bytes of strings) {
+      const length = String(bytes.length)
+      encoded[end++] = DOLLAR
+      for (let at = 0; at < length.length; at++) encoded[end++] = length.charCodeAt(at)
+      encoded[end++] = CR
+      encoded[end++] = LF
+      for (let at = 0; at < bytes.length; at++) encoded[end++] = bytes[at]!
+      encoded[end++] = CR
+      encoded[end++] = LF
+    }
+    this.#text += encoded.toString('latin1', 0, end)
     this.#count += strings.length
-    return BUFFER_BYTES + text.length
+    return STRING_BYTES + end
   }
 
   reply(): EncodedReply {
-    return new EncodedReply(Buffer.concat([Buffer.from(`*${this.#count}\r\n`), ...this.#parts]))
+    return new EncodedReply(`*${this.#count}\r\n${this.#text}`)
   }
 }
 
