@@ -108,7 +108,7 @@ export const hasWrites = (steps: readonly ProgramStep[]): boolean =>
 
 function isPollOrRead(words: Words): boolean {
   const command = PROGRAM_COMMANDS.get(words[0] ?? '')
-  return command?.isWrite !== true || command.isPoll === true
+  return command?.isWrite !== true || command.isPoll?.(words.slice(1)) === true
 }
 
 /** Whether every write command in these steps often changes nothing, and so is first tried as a read (`isPoll`). */

@@ -124,10 +124,10 @@ export interface Command {
   /** Whether the command may change a key. It then runs at the master, and needs write permission for all its keys. */
   readonly isWrite: boolean
   /**
-   * Set for a write command that often changes nothing, such as a poll. It first runs as a read (a
+   * Whether a write command with these arguments often changes nothing, as a poll does. It then first runs as a read (a
    * probe), and goes to the log only if it would change something.
    */
-  readonly isPoll?: true
+  isPoll?(args: Args): boolean
   /**
    * For `COMMAND INFO`: the positions of the first and the last key, and the distance between keys. Position -1 stands
    * for the last argument.

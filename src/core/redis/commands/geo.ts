@@ -235,7 +235,7 @@ function radiusCommands(name: string, centreSyntax: string, centreOption: 'froml
       arity,
       'Returns or stores the members within a radius',
       run({ store: 1, storedist: 1 }),
-      { keys }
+      { keys, isPoll: (args) => keys(args).length === 1 }
     ),
     readCommand(`${name}_RO ${syntax}`, arity, 'Returns the members within a radius', run({}))
   ]

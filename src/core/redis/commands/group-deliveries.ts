@@ -274,7 +274,7 @@ export const DELIVERY_COMMANDS: readonly Command[] = [
     -7,
     'Delivers new entries to a consumer of a group, or its pending ones again',
     readGroup,
-    { keys: (args) => parseReadGroup(args).keys, blocking: findBlocking, isPoll: true }
+    { keys: (args) => parseReadGroup(args).keys, blocking: findBlocking, isPoll: () => true }
   ),
   writeCommand('XACK key group id [id ...]', -4, 'Acknowledges pending entries', acknowledge),
   writeCommand(
@@ -282,13 +282,13 @@ export const DELIVERY_COMMANDS: readonly Command[] = [
     -6,
     'Gives pending entries to another consumer',
     claim,
-    { isPoll: true }
+    { isPoll: () => true }
   ),
   writeCommand(
     'XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID]',
     -6,
     'Finds idle pending entries, and gives them to another consumer',
     autoClaim,
-    { isPoll: true }
+    { isPoll: () => true }
   )
 ]

@@ -273,7 +273,7 @@ function mergeSketches(key: ByteString, args: Args, context: Context): Reply {
 }
 
 export const HYPERLOGLOG_COMMANDS: readonly Command[] = [
-  writeCommand('PFADD key [element ...]', -2, 'Adds elements to a HyperLogLog', addElements, { isPoll: true }),
+  writeCommand('PFADD key [element ...]', -2, 'Adds elements to a HyperLogLog', addElements, { isPoll: () => true }),
   readCommand('PFCOUNT key [key ...]', -2, 'Estimates the number of distinct elements', countElements, {
     keys: [1, -1, 1]
   }),

@@ -137,6 +137,6 @@ export const SORT_COMMANDS: readonly Command[] = [false, true].map((mayStore) =>
     -2,
     `Returns ${mayStore ? 'or stores ' : ''}the elements of a list, set or sorted set in order`,
     (key, args, context) => sort(key, parseOptions(args, mayStore), context),
-    { keys: (args) => keysOf(args, mayStore) }
+    { keys: (args) => keysOf(args, mayStore), isPoll: (args) => !args.some((arg) => word(arg) === 'store') }
   )
 )
