@@ -17,7 +17,7 @@ const ALL = { keys: [1, -1, 1] } as const
 
 /** Opens the set at a key. It is empty if the key is absent. */
 const setAt = (key: ByteString, { keys }: Context): HashTable => new HashTable(keys.openOrCreate(key, 'set'))
-const has = (set: HashTable, member: ByteString): boolean => set.rankOf(member) >= 0
+const has = (set: HashTable, member: ByteString): boolean => set.get(member) !== undefined
 const membersOf = (set: HashTable): ByteString[] => buildList(set.size, (rank) => set.at(rank)[0])
 const add = (set: HashTable, members: Args): number => set.setAll(new Map(members.map((member) => [member, ''])), false)
 

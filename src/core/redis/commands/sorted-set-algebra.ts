@@ -44,7 +44,7 @@ function inputAt(key: ByteString, context: Context): Input {
     size: table.size,
     weight: 1,
     at: (rank) => [table.at(rank)[0], 1],
-    scoreOf: (member) => (table.rankOf(member) < 0 ? undefined : 1)
+    scoreOf: (member) => (table.get(member) === undefined ? undefined : 1)
   }
 }
 

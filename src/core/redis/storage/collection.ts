@@ -82,10 +82,6 @@ export class Collection implements TreeOwner {
   copyFrom(other: Collection): void {
     this.flags = other.flags
     this.onChanged(false) // even if no items follow, as for an empty stream
-    for (const [at, tree] of other.trees.entries()) {
-      const items = []
-      for (let rank = 0; rank < tree.size; rank++) items.push({ key: tree.keyAt(rank), value: tree.valueAt(rank) })
-      this.trees[at]?.splice(0, 0, items)
-    }
+    for (const [at, tree] of this.trees.entries()) tree.copyFrom(other.trees[at]!)
   }
 }

@@ -92,8 +92,20 @@ export class CountedBTree {
    * limit (`RecordContent.text`)
    */
   valueAt(rank: number, usedBytes?: number): ByteString {
-    const leaf = this.#leafOf(rank)
-    const at = rank - this.#leafRank
+    return this.#valueIn(this.#leafOf(rank), rank - this.#leafRank, usedBytes)
+  }
+
+  /** The value of the last item with this key. Faster than `rankOf`: it reads one leaf, and no counts. */
+  lookUp(key: ByteString): ByteString | undefined {
+    for (let node = this.root; ;) {
+      const at = node.countBelow(key, true) - 1
+      if (at < 0) return undefined
+      if (node.height === 0) return node.keyAt(at) === key ? this.#valueIn(node, at) : undefined
+      node = this.#child(node, at)
+    }
+  }
+
+  #valueIn(leaf: TreeNode, at: number, usedBytes?: number): ByteString {
     if (!leaf.isReferenceAt(at)) return leaf.valueAt(at)
     return this.#records.content(leaf.idAt(at)).text(this.#records.work, usedBytes)
   }
@@ -218,6 +230,26 @@ export class CountedBTree {
     this.#records.work.spend(COST.write + 4 * COST.item * items.length)
     const sorted = items.sort(byKey).map(({ encoded }) => encoded)
     this.#setRoot(new TreeNode(sorted.join(''), 0), undefined)
+  }
+
+  /** Fills this empty tree with the items of another one, node by node. */
+  copyFrom(other: CountedBTree): void {
+    const records = this.#records
+    const copyOf = (node: TreeNode): TreeNode => {
+      records.work.spend(COST.item * node.length)
+      if (node.height === 0 && node.referenceCount === 0) return new TreeNode(node.text, 0)
+      let text = ''
+      for (let at = 0; at < node.length; at++) {
+        if (node.height === 0) text += this.#encode({ key: node.keyAt(at), value: other.#valueIn(node, at) })
+        else {
+          const [id, child] = [this.#newId(), copyOf(other.#child(node, at))]
+          records.putNode(id, child)
+          text += branchItem(id, child)
+        }
+      }
+      return new TreeNode(text, node.height)
+    }
+    this.root = copyOf(other.root)
   }
 
   #setRoot(root: TreeNode, end: Edit['end']): void {

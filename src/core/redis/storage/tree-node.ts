@@ -149,13 +149,13 @@ export class TreeNode {
     return readFixedUint(this.text, this.offsets[at + 1]! - LENGTH_BYTES, LENGTH_BYTES)
   }
 
-  /** The number of items whose key sorts before `key`. */
-  countBelow(key: ByteString): number {
+  /** The number of items whose key sorts before `key`, or with `orEqual` also equals it. */
+  countBelow(key: ByteString, orEqual = false): number {
     const { offsets } = this
     let low = 0
     for (let high = this.length; low < high;) {
       const middle = (low + high) >>> 1
-      if (isKeyBelow(this.#base, offsets[middle]!, key)) low = middle + 1
+      if (compareKeyAt(this.#base, offsets[middle]!, key) < Number(orEqual)) low = middle + 1
       else high = middle
     }
     return low
@@ -260,15 +260,12 @@ function parseOffsets(text: ByteString): number[] {
   return offsets.slice(0, count)
 }
 
-/**
- * Whether the key of the item at offset `start` of `text` sorts before `key`. Compares in place, without allocating a
- * string.
- */
-function isKeyBelow(text: ByteString, start: number, key: ByteString): boolean {
+/** Compares the key of the item at offset `start` of `text` with `key`, without allocating a string. */
+function compareKeyAt(text: ByteString, start: number, key: ByteString): number {
   const length = text.charCodeAt(start)
   for (let at = 0, end = Math.min(length, key.length); at < end; at++) {
     const order = text.charCodeAt(start + HEAD_BYTES + at) - key.charCodeAt(at)
-    if (order !== 0) return order < 0
+    if (order !== 0) return order
   }
-  return length < key.length
+  return length - key.length
 }

@@ -70,6 +70,12 @@ export class HashTable {
   }
 
   get(field: ByteString): ByteString | undefined {
+    if (this.#isSorted) {
+      this.#collection.work.spend(8 * COST.item + COST.byte * field.length)
+      const element = this.#tree.lookUp(keyOf(field))
+      const pair = element === undefined ? undefined : pairOf(element)
+      if (pair === undefined || pair[0] === field) return pair?.[1] // otherwise two fields share a hash
+    }
     const rank = this.rankOf(field)
     return rank < 0 ? undefined : this.at(rank)[1]
   }

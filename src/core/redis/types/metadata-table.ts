@@ -53,8 +53,7 @@ export class MetadataTable {
   }
 
   get(key: ByteString): ByteString | undefined {
-    const rank = this.rankOf(key)
-    return rank < this.#tree.size && this.#tree.keyAt(rank) === this.#prefix + key ? this.valueAt(rank) : undefined
+    return this.#tree.lookUp(this.#prefix + key)
   }
 
   /**

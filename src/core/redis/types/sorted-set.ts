@@ -101,7 +101,8 @@ export class SortedSet {
     const encoded = new Map<ByteString, ByteString>()
     const items: Item[] = []
     for (const [member, score] of scores) {
-      const [old, wanted] = [this.#table.get(member), encodeScore(score)]
+      const rank = this.#table.rankOf(member) // unlike that of `get`, this search serves `setAll` too
+      const [old, wanted] = [rank < 0 ? undefined : this.#table.at(rank)[1], encodeScore(score)]
       if (old === wanted) continue
       if (old !== undefined) this.#order.splice(this.#rankOf(itemOf(old, member)), 1)
       encoded.set(member, wanted)
