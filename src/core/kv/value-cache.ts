@@ -182,7 +182,7 @@ export class ValueCache {
   }
 
   #getLarge(text: string): CachedValue | undefined {
-    const cached = this.#large.get(text)
+    const cached = this.#large.size === 0 ? undefined : this.#large.get(text)
     if (cached !== undefined && this.#large.delete(text)) this.#large.set(text, cached)
     return cached
   }

@@ -1,6 +1,7 @@
 import { assert, keyText, type BatchNumber, type Bucket, type BucketRange } from '../../base/index.ts'
 import { findInBlocks, type AppliedBlock } from './applied-block.ts'
 import { valueBytesOf } from './entry-write-set.ts'
+import { FilteredMap } from './filtered-map.ts'
 import { KeyBloomFilter } from './key-bloom-filter.ts'
 import { PatchedString } from './patched-string.ts'
 import { isExpiryText, isValueRecord, isValueText, recordText } from './record-keys.ts'
@@ -55,7 +56,7 @@ export interface WriteBufferObserver {
  * too large.
  */
 export class WriteBuffer {
-  readonly #writes = new Map<string, UnflushedWrite>()
+  readonly #writes = new FilteredMap<UnflushedWrite>()
   /**
    * The writes that were handed to the disk, grouped by storage batch, oldest batch first. A key that was written again
    * later occurs in several batches.
