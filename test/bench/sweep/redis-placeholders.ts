@@ -29,6 +29,7 @@ export interface Placeholder {
 /** The elements in a range, and the arguments of a command that takes several. */
 export const PAGE_COUNT = 10
 const BATCH_COUNT = 500
+const UNCACHED_COUNT = 64
 const SCRIPTS = {
   trivial: 'return 1',
   // A rate limiter, with a comment that makes it as long as the scripts of applications.
@@ -80,14 +81,18 @@ export function createPlaceholders(inputs: Inputs, size: number, connectionCount
   }
   const entries = (id: string, count: number): Command[] =>
     inTransactions(range(count).map((index) => ['XADD', id, `${index + 1}-1`, 'field', value()]))
-  const bitmap = (name: string): Placeholder =>
-    // Kvrocks has a type for bitmaps, which `SET` would not create. It stores only the fragments of 1 KiB with bits.
-    shared(name, (id) =>
-      batches(['BITFIELD', id], Math.ceil(size / 1024), (index) => {
-        const offset = 8 * (Math.min(size, 1024 * (index + 1)) - 1)
-        return ['SET', 'u8', offset, 1 + randomBelow(255)]
-      })
-    )
+  /** Any of more keys of the row's size than a node caches. */
+  const uncached = (name: string, commands: (key: string) => Command[]): Placeholder => {
+    const names = range(UNCACHED_COUNT).map((index) => `${prefix}${name}:${size}:${index}`)
+    return { draw: () => names[randomBelow(names.length)]!, data: { id: names[0]!, commands: () => names.flatMap(commands) } }
+  }
+  const string = (id: string): Command[] => [['SET', id, randomText(size)]]
+  // Kvrocks has a type for bitmaps, which `SET` would not create. It stores only the fragments of 1 KiB with bits.
+  const bitmap = (id: string): Command[] =>
+    batches(['BITFIELD', id], Math.ceil(size / 1024), (index) => {
+      const offset = 8 * (Math.min(size, 1024 * (index + 1)) - 1)
+      return ['SET', 'u8', offset, 1 + randomBelow(255)]
+    })
   const scripts = Object.entries(SCRIPTS).flatMap(([name, source]): Array<[string, Placeholder]> => {
     const sha = hash('sha1', source)
     return [
@@ -119,10 +124,12 @@ export function createPlaceholders(inputs: Inputs, size: number, connectionCount
     result: own('result'),
 
     // Keys of the row's size. `set2` shares half of its elements with `set`, and so on.
-    string: shared('string', (id) => [['SET', id, randomText(size)]]),
+    string: shared('string', string),
+    'any-string': uncached('string', string),
     log: { draw: () => `${prefix}log`, reset: () => [['SET', `${prefix}log`, randomText(size)]] },
-    bitmap: bitmap('bitmap'),
-    bitmap2: bitmap('bitmap2'),
+    bitmap: shared('bitmap', bitmap),
+    bitmap2: shared('bitmap2', bitmap),
+    'any-bitmap': uncached('bitmap', bitmap),
     hash: collection('hash', 'HSET', (index) => [memberAt(index), value()]),
     list: collection('list', 'RPUSH', memberAt),
     deque: collection('deque', 'RPUSH', value),

@@ -239,7 +239,9 @@ const TABLE: ReadonlyArray<readonly [family: string, sizes: Sizes, rows: string]
     SETRANGE string index 0123456789
     APPEND log 0123456789
     SET string bytes`
-  ]
+  ],
+  ['bitmap', MEGABYTE, 'GETBIT any-bitmap offset\nSETBIT any-bitmap offset bit'],
+  ['string', MEGABYTE, 'GETRANGE any-string index index+9\nEXPIRE any-string 86400']
 ]
 
 export const UNTIMED_COMMANDS: Untimed = {
