@@ -125,6 +125,15 @@ export class CheckedLog implements OpenDisk {
     return found
   }
 
+  getPart(key: Uint8Array, start: number, end: number): Uint8Array | undefined {
+    const found = this.#read(() => this.#log.getPart(key, start, end))
+    if (found === undefined) return undefined
+    this.#host.count('parts of values read')
+    const rest = this.#host.model.get(key)?.subarray((this.peek(key) as ValueHead).head.length)
+    if (!isSame(found, rest?.subarray(start, end))) this.#host.broken(`a part of ${describeKey(key)} is wrong`)
+    return found
+  }
+
   write(given: Iterable<DiskOperation>, done: DiskDone): void {
     const operations = Array.isArray(given) ? (given as DiskOperation[]) : [...given]
     const copy = operations.map((each): DiskOperation =>

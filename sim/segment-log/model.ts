@@ -10,7 +10,7 @@ export class Violation extends Error {
   }
 }
 
-type Reader = Pick<Disk, 'get'>
+type Reader = Pick<Disk, 'get' | 'peek' | 'getPart'>
 
 const isSame = (one: Uint8Array | undefined, other: Uint8Array | undefined): boolean =>
   one === undefined || other === undefined ? one === other : Buffer.compare(one, other) === 0
@@ -78,9 +78,25 @@ export class DiskModel {
   }
 
   checkGet(disk: Reader, expected: ByteMap, key: Buffer): void {
+    this.#checkParts(disk, expected.get(key), key)
     const found = this.#read(disk, key)
     if (found !== null && !isSame(found, expected.get(key)))
       throw new Violation('reads', `key ${key.toString('hex')} does not have its acknowledged value`)
+  }
+
+  /** Reads a value in parts that begin and end anywhere in a page. The disk may decline each of them. */
+  #checkParts(disk: Reader, expected: Uint8Array | undefined, key: Buffer): void {
+    try {
+      const found = disk.peek?.(key)
+      const restBytes = found === undefined || found instanceof Uint8Array ? 0 : found.restBytes
+      for (let start = 0, end = 1; start < restBytes; start = end, end = Math.min(restBytes, 2 * end + 1)) {
+        const part = disk.getPart?.(key, start, end)
+        if (part !== undefined && !isSame(part, expected?.subarray(-restBytes).subarray(start, end)))
+          throw new Violation('reads', `a part of key ${key.toString('hex')} does not have its acknowledged bytes`)
+      }
+    } catch (error) {
+      this.checkError(error)
+    }
   }
 
   checkRanges(found: readonly RangeResult[] | DiskError, expected: ByteMap, reads: readonly RangeRead[]): void {

@@ -86,6 +86,10 @@ export class ProcessDisk implements Disk {
     return this.#disk.peek === undefined ? this.#disk.get(key) : this.#disk.peek(key)
   }
 
+  getPart(key: Uint8Array, start: number, end: number): Uint8Array | undefined {
+    return this.#disk.getPart?.(key, start, end)
+  }
+
   write(given: Iterable<DiskOperation>, done: (error: DiskError | undefined) => void): void {
     if (!this.#budget.take()) return
     const operations = [...given]

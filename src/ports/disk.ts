@@ -254,6 +254,13 @@ export interface Disk {
    */
   peek?(key: Uint8Array): Uint8Array | ValueHead | undefined
   /**
+   * Reads and verifies a part of what follows a value's head. Undefined if that takes a `get`, which also reports any
+   * damage.
+   * @param start below `end`, which is at most `ValueHead.restBytes`
+   * @throws {DiskError}
+   */
+  getPart?(key: Uint8Array, start: number, end: number): Uint8Array | undefined
+  /**
    * Writes all operations or none, and calls `done` once they are durable (fsync), never before this call returns.
    * Batches are applied in the order of the calls. After an error nothing more is written: every later call fails too.
    * @param operations may be iterated several times until `done` is called

@@ -67,6 +67,7 @@ export type DiskReader = Pick<
   | 'verifyFiles'
   | 'get'
   | 'peek'
+  | 'getPart'
   | 'readView'
   | 'freeBytes'
   | 'freeSpace'

@@ -51,6 +51,14 @@ export const segmentLogMutants: readonly Mutant[] = [
     ''
   ),
   mutant(
+    'damaged-pages-remembered',
+    "The checksums of an extent's pages are taken from damaged bytes.",
+    HONEST,
+    'page-checksums',
+    'if (crcs.at(-1) !== extent.crc) return false',
+    'if (crcs.at(-1) !== extent.crc) return !this.#crcs.set(idOf(extent), crcs)'
+  ),
+  mutant(
     'torn-operations-replayed',
     "The checksum of a record's operations is not checked.",
     DURABLE,

@@ -3,14 +3,14 @@ import { DamageError, DiskError } from '../../ports/index.ts'
 import type { Damage, DiskDone, DiskEntry, RangeEntry, SegmentFiles, SegmentRead } from '../../ports/index.ts'
 import { attempt } from './errors.ts'
 import { describeDamage, isExtent, isReference, decodeChunks, sizeOf } from './reference.ts'
-import type { Chunk } from './reference.ts'
+import type { PageChecksums } from './page-checksums.ts'
+import type { Chunk, Extent } from './reference.ts'
 
 const EMPTY = new Uint8Array(0)
 
-interface ExtentRead extends SegmentRead {
+interface ExtentRead extends SegmentRead, Extent {
   /** The key being loaded, and its stored reference to the value's bytes in the segments. */
   readonly stored: DiskEntry
-  readonly crc: number
 }
 
 const isLoaded = ({ into, crc }: ExtentRead): boolean => crc32(into) === crc
@@ -25,7 +25,7 @@ function concatenate(stored: DiskEntry, chunks: readonly Chunk[], reads: ExtentR
   for (const chunk of chunks) {
     if (isExtent(chunk)) {
       const { segment, offset, length, crc } = chunk
-      reads.push({ stored, segment, offset, crc, into: value.subarray(at, at + length) })
+      reads.push({ stored, segment, offset, length, crc, into: value.subarray(at, at + length) })
     } else value.set(chunk, at)
     at += chunk.length
   }
@@ -36,13 +36,14 @@ function concatenate(stored: DiskEntry, chunks: readonly Chunk[], reads: ExtentR
  * Reads the value that `stored` refers to, on the main thread.
  * @throws {DiskError} a `DamageError` if the files work, but the value cannot be read
  */
-export function loadSync(files: SegmentFiles, stored: DiskEntry): Uint8Array {
+export function loadSync(files: SegmentFiles, stored: DiskEntry, pages?: PageChecksums): Uint8Array {
   try {
     const reads: ExtentRead[] = []
     const value = concatenate(stored, decodeChunks(stored), reads)
     for (const read of reads) {
       files.read(read)
-      if (!isLoaded(read)) throw new DiskError('corrupt', describeMismatch(files, read))
+      if (!(pages?.verify(read, read.into) ?? isLoaded(read)))
+        throw new DiskError('corrupt', describeMismatch(files, read))
     }
     return value
   } catch (error) {

@@ -18,6 +18,8 @@ export interface SegmentLogOptions {
    * rarely read, and for each part of a multipart value. For smaller data, a reference saves too little.
    */
   readonly extentBytesMin: number
+  /** The unit in which parts of a large value are read and verified. Smaller pages take more memory for checksums. */
+  readonly pageBytes: number
   /**
    * A checkpoint begins when the waiting changes take this many bytes of memory. Larger checkpoints block the event
    * loop for longer.
@@ -56,6 +58,7 @@ export function segmentLogOptions(capacityBytes: number, batchBytesMax: number):
     segmentBytes: Math.min(8 * MIB, Math.max(MIB / 2, Math.floor(capacityBytes / 512))),
     largeValueBytes: LARGE_VALUE_BYTES,
     extentBytesMin: 256,
+    pageBytes: 4 * KIB,
     checkpointBytes: Math.min(128 * KIB, memtableBytesMax / 2),
     bulkCountMin: 512,
     memtableBytesMax,

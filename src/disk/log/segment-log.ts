@@ -19,6 +19,7 @@ import { SegmentCleaner } from './cleaner.ts'
 import { attempt } from './errors.ts'
 import { LostValueFinder } from './lost-value-finder.ts'
 import type { SegmentLogOptions } from './options.ts'
+import { PageChecksums } from './page-checksums.ts'
 import type { RangesDone } from './range-reads.ts'
 import { largeHeadOf, isExtent, decodeChunks } from './reference.ts'
 import type { Extent, Position } from './reference.ts'
@@ -58,6 +59,7 @@ export class SegmentLog implements Disk {
   readonly #largeValueBytes: number
   readonly #writer: LogWriter
   readonly #cleaner: SegmentCleaner
+  readonly #pages: PageChecksums
   #listener: ((found: readonly Damage[]) => void) | undefined
   /** Reports the keys that `findLostValues` has found so far to the damage listener, and continues the search. */
   #reportLost: (() => void) | undefined
@@ -72,6 +74,7 @@ export class SegmentLog implements Disk {
     const { database, files, log, freshSalt } = parts
     this.#parts = parts
     this.#largeValueBytes = options.largeValueBytes
+    this.#pages = new PageChecksums(options.pageBytes)
     this.batchBytesMax = database.batchBytesMax
     this.#writer = new LogWriter(database, files, options, freshSalt, () => {
       this.#cleaner.onCheckpoint()
@@ -95,7 +98,16 @@ export class SegmentLog implements Disk {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    return loadValue(this.#parts.files, key, getStoredValue(this.#writer.memtable, this.#parts.database, key))
+    const { files, database } = this.#parts
+    return loadValue(files, key, getStoredValue(this.#writer.memtable, database, key), this.#pages)
+  }
+
+  getPart(key: Uint8Array, start: number, end: number): Uint8Array | undefined {
+    const { files, database } = this.#parts
+    const value = getStoredValue(this.#writer.memtable, database, key)
+    const chunks = value && attempt(() => decodeChunks({ key, value }))
+    const [head, rest] = Array.isArray(chunks) && chunks.length === 2 ? chunks : []
+    return head && rest && !isExtent(head) && isExtent(rest) ? this.#pages.read(files, rest, start, end) : undefined
   }
 
   peek(key: Uint8Array): Uint8Array | ValueHead | undefined {

@@ -84,7 +84,10 @@ export function createPlaceholders(inputs: Inputs, size: number, connectionCount
   /** Any of more keys of the row's size than a node caches. */
   const uncached = (name: string, commands: (key: string) => Command[]): Placeholder => {
     const names = range(UNCACHED_COUNT).map((index) => `${prefix}${name}:${size}:${index}`)
-    return { draw: () => names[randomBelow(names.length)]!, data: { id: names[0]!, commands: () => names.flatMap(commands) } }
+    return {
+      draw: () => names[randomBelow(names.length)]!,
+      data: { id: names[0]!, commands: () => names.flatMap(commands) }
+    }
   }
   const string = (id: string): Command[] => [['SET', id, randomText(size)]]
   // Kvrocks has a type for bitmaps, which `SET` would not create. It stores only the fragments of 1 KiB with bits.

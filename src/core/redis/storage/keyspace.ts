@@ -34,6 +34,7 @@ import type { ProgramClock, Source } from './source.ts'
 import { TreeRecordStore } from './tree-record-store.ts'
 import type { TreeTotals } from './tree-record-store.ts'
 import { UndoableRecordMap } from './undoable-record-map.ts'
+import { openUnloaded } from './unloaded-slicer.ts'
 
 /** Passed in place of a step's hash tag to allow any key, when the partition is known to have all of them. */
 export const ANY_TAG = Symbol('any tag')
@@ -117,8 +118,9 @@ export class Keyspace {
       work.spend(COST.read)
       const stored = source.key(key)
       if (stored === undefined) return undefined
-      const { typeTag, revision, expiresAtMs, sizeBytes, read, slice, isLost } = stored
-      const content = new RecordContent(sizeBytes, undefined, read, slice)
+      const { typeTag, revision, expiresAtMs, sizeBytes, read, slice, unloaded, isLost } = stored
+      const open = slice ? () => slice : unloaded && (() => openUnloaded(unloaded, sizeBytes, work))
+      const content = new RecordContent(sizeBytes, undefined, read, open)
       if (isLost) this.#lost.add(content)
       return { type: typeOfTag(typeTag), revision, expiresAtMs, content }
     }, true)

@@ -29,12 +29,14 @@ export class RecordContent {
   #paged: PagedText | undefined
   #mayOverwrite = false
   readonly #read: (() => ByteString) | undefined
+  readonly #open: (() => TextSlicer) | undefined
 
-  constructor(length: number, text: ByteString | undefined, read?: () => ByteString, slice?: TextSlicer) {
+  /** @param open prepares a large stored record for reading parts */
+  constructor(length: number, text: ByteString | undefined, read?: () => ByteString, open?: () => TextSlicer) {
     this.length = length
     this.#text = text
     this.#read = read
-    this.#paged = slice && new PagedText(length, slice)
+    this.#open = open
   }
 
   static of(text: ByteString): RecordContent {
@@ -101,9 +103,16 @@ export class RecordContent {
    * @throws what `text` throws
    */
   slice(work: WorkMeter, start: number, end: number): ByteString {
-    const part = (this.#paged ?? this.text(work, 0)).slice(start, end)
+    const part = this.#pagedText(work).slice(start, end)
     work.spend(COST.byte * part.length)
     return part
+  }
+
+  #pagedText(work: WorkMeter): PagedText {
+    if (this.#paged !== undefined) return this.#paged
+    const text = this.#open === undefined ? this.text(work, 0) : this.#text
+    const slice: TextSlicer = text === undefined ? this.#open!() : (start, end) => text.slice(start, end)
+    return (this.#paged = new PagedText(this.length, slice))
   }
 
   /**
@@ -113,12 +122,8 @@ export class RecordContent {
   overwrite(work: WorkMeter, offset: number, part: ByteString): RecordContent {
     const pageCount = this.length / PAGE_LENGTH
     work.spend(COST.write + COST.byte * (pageCount + part.length + Math.max(0, offset - this.length)))
-    if (this.#paged === undefined) {
-      const text = this.text(work, 0)
-      this.#paged = new PagedText(this.length, (start, end) => text.slice(start, end))
-    }
     const content = new RecordContent(Math.max(this.length, offset + part.length), undefined)
-    content.#paged = this.#paged.overwrite(offset, part)
+    content.#paged = this.#pagedText(work).overwrite(offset, part)
     content.#mayOverwrite = true
     return content
   }

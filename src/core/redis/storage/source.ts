@@ -12,6 +12,18 @@ export interface SourceRecord {
   readonly read: () => ByteString
   /** Reads a part of a large record. Given only if the record is in memory, so that this is cheap and cannot fail. */
   readonly slice?: TextSlicer | undefined
+  /** Given instead of `slice` if a large record is on the disk. */
+  readonly unloaded?: UnloadedRecord | undefined
+}
+
+export interface UnloadedRecord {
+  /** Reads the whole record, without turning it into text. */
+  readonly load: () => TextSlicer
+  /**
+   * Reads only a part, or returns undefined if that takes a `load`. Not for programs that write: replicas read the
+   * whole record to apply a change, so the master must know that all of it is intact.
+   */
+  readonly readPart: ((start: number, end: number) => ByteString | undefined) | undefined
 }
 
 export type TreeRecord = Pick<SourceRecord, 'sizeBytes' | 'isLost' | 'read'>

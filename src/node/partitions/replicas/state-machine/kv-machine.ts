@@ -304,6 +304,11 @@ export class KvMachine implements KvMachineCore {
     return this.#readRecord(bucket, record, text, peekStored)
   }
 
+  /** A part of a value that `peekRecord` has left on the disk. See `Disk.getPart`. */
+  readPart(bucket: Bucket, record: Uint8Array, start: number, end: number): Uint8Array | undefined {
+    return this.#parts.disk.getPart?.(this.#parts.doubleBuffer.dataKey(bucket, record), start, end)
+  }
+
   /** The newest write to this record that is not on the disk yet, if any. See `WriteBuffer.unflushedWrite`. */
   unflushedWrite(text: string): ReturnType<WriteBuffer['unflushedWrite']> {
     return this.#parts.writeBuffer.unflushedWrite(text)

@@ -23,7 +23,7 @@ export class ReadKeyspaceCache {
     const version = machine.version + replica.repairs.counts.repaired
     const isSame = machine === this.#machine && database === this.#database && version === this.#version
     const kept = isSame && clock.passedMs === this.#passedMs ? this.#keys : undefined
-    const keys = kept ?? new Keyspace(new ProgramStateReader(machine, database), clock, new WorkMeter())
+    const keys = kept ?? new Keyspace(new ProgramStateReader(machine, database, true), clock, new WorkMeter())
     keys.clock = clock
     this.#keys = undefined
     this.#machine = machine

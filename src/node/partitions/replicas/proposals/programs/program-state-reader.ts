@@ -12,7 +12,7 @@ import {
 import type { StoredValue } from '../../../../../core/kv/index.ts'
 import { bucketOf, databaseBucket, tagOf } from '../../../../../core/placement/index.ts'
 import { bytesOf, Keyspace, WorkMeter } from '../../../../../core/redis/index.ts'
-import type { Source, SourceRecord, TreeRecord, TreeSource } from '../../../../../core/redis/index.ts'
+import type { Source, SourceRecord, TreeRecord, TreeSource, UnloadedRecord } from '../../../../../core/redis/index.ts'
 import type { ByteString } from '../../../../../../protocols/kv/index.ts'
 import type { KvMachine } from '../../state-machine/kv-machine.ts'
 
@@ -24,13 +24,16 @@ export class ProgramStateReader implements Source {
   readonly database: number
   readonly isComplete: boolean
   readonly #machine: KvMachine
+  readonly #isReadOnly: boolean
   /** The bucket that holds all keys of this database. Undefined for database 0, whose keys span all buckets. */
   readonly #bucket: Bucket | undefined
   /** In database 0, the bucket and the tag of each key that was looked up. */
   readonly #buckets = new Map<ByteString, Bucket>()
   readonly #tags = new Map<ByteString, ByteString>()
 
-  constructor(machine: KvMachine, database: number) {
+  /** @param isReadOnly whether the programs log nothing, and so may read parts of values (`UnloadedRecord`) */
+  constructor(machine: KvMachine, database: number, isReadOnly = false) {
+    this.#isReadOnly = isReadOnly
     this.database = database
     this.isComplete = database > 0 || machine.counts.hasAllBuckets
     this.#machine = machine
@@ -61,7 +64,12 @@ export class ProgramStateReader implements Source {
   key(key: ByteString): SourceRecord | undefined {
     const bucket = this.bucketOf(key)
     const { record, text } = locateKey(this.#machine.counts, bucket, this.database, bytesOf(key))
-    return recordOf(this.#machine.peekRecord(bucket, record, text))
+    const stored = this.#machine.peekRecord(bucket, record, text)
+    if (!this.#isReadOnly || !(stored instanceof UnloadedValue)) return recordOf(stored)
+    return recordOf(stored, (start, end) => {
+      const part = this.#machine.readPart(bucket, record, start, end)
+      return part && keyText(part)
+    })
   }
 
   /** Reads an internal record by its key within a bucket. */
@@ -105,13 +113,14 @@ export function openAppliedKeyspace(machine: KvMachine, database: number): Keysp
   return new Keyspace(new ProgramStateReader(machine, database), clock, new WorkMeter())
 }
 
-function recordOf(stored: StoredValue | undefined): SourceRecord | undefined {
+function recordOf(stored: StoredValue | undefined, readPart?: UnloadedRecord['readPart']): SourceRecord | undefined {
   if (stored === undefined) return undefined
   const { revision, expiresAtMs, typeTag } = stored
   const sizeBytes = valueBytesOf(stored)
+  const [isLarge, isLoaded] = [sizeBytes >= LARGE_VALUE_BYTES, !(stored instanceof UnloadedValue)]
   // Small values are always loaded into memory, so a small value that is not loaded must have been lost to disk damage.
-  const isLost = stored instanceof UnloadedValue && sizeBytes < LARGE_VALUE_BYTES
-  const slice =
-    stored instanceof UnloadedValue || sizeBytes < LARGE_VALUE_BYTES ? undefined : PatchedString.slicerOf(stored)
-  return { revision, expiresAtMs, typeTag, sizeBytes, isLost, read: () => keyText(stored.value), slice }
+  const isLost = !isLarge && !isLoaded
+  const slice = isLarge && isLoaded ? PatchedString.slicerOf(stored) : undefined
+  const unloaded = isLarge && !isLoaded ? { load: () => PatchedString.slicerOf(stored), readPart } : undefined
+  return { revision, expiresAtMs, typeTag, sizeBytes, isLost, read: () => keyText(stored.value), slice, unloaded }
 }
