@@ -14,7 +14,7 @@ export function drawOptions(random: Prng): SegmentLogOptions {
     segmentBytes: 512 << random.below(5),
     largeValueBytes: LARGE_BYTES,
     extentBytesMin: 24,
-    pageBytes: 7,
+    pageBytes: 4,
     checkpointBytes,
     memtableBytesMax: checkpointBytes * random.between(2, 8),
     replayedSegmentsMax: random.between(2, 8),

@@ -1,5 +1,5 @@
 import { DecodeError } from '../../base/index.ts'
-import { crc32, crc32OfPart } from './crc32.ts'
+import { crc32, crc32OfPart, crc32OfRecord } from './crc32.ts'
 import { KEY_PREFIX } from './key-layout.ts'
 import { describeKey } from './key-parser.ts'
 
@@ -68,7 +68,7 @@ export function verifyChecksum(key: Uint8Array, record: Uint8Array): void {
   if (record.length < CHECKSUM_BYTES)
     throw new DecodeError(`${describeKey(key)}: a record cannot have only ${record.length} bytes`)
   const stored = uint32At(record, 0)
-  const actual = crc32(record, keyCrc(key), CHECKSUM_BYTES)
+  const actual = crc32OfRecord(record, keyCrc(key), CHECKSUM_BYTES)
   if (stored !== actual) {
     throw new DecodeError(
       `${describeKey(key)}: the checksum is ${hex(stored)} instead of ${hex(actual)}; the record is damaged or stored under the wrong key`

@@ -34,12 +34,34 @@ const partCrcs = new WeakMap<Uint8Array, number>()
  */
 export function crc32OfPart(part: Uint8Array, before = 0): number {
   if (part.length < CACHED_SIZE_MIN) return crc32(part, before)
-  const own = partCrcs.getOrInsertComputed(part, crc32)
-  // CRCs are linear: crc(a ‖ b) = crc(a) · x^(bits of b) + crc(b).
+  return combine(before, { length: part.length, crc: partCrcs.getOrInsertComputed(part, crc32) })
+}
+
+interface Tail {
+  readonly length: number
+  readonly crc: number
+}
+
+const verifiedTails = new WeakMap<Uint8Array, Tail>()
+
+/** Spares `crc32OfRecord` the last bytes of a record, whose CRC the disk has just computed. They must not change. */
+export function noteVerifiedTail(record: Uint8Array, { length, crc }: Tail): void {
+  if (length >= CACHED_SIZE_MIN) verifiedTails.set(record, { length, crc })
+}
+
+/** `crc32` from `start` to the end. */
+export function crc32OfRecord(record: Uint8Array, before: number, start: number): number {
+  const tail = record.length < CACHED_SIZE_MIN ? undefined : verifiedTails.get(record)
+  if (tail === undefined || record.length - tail.length < start) return crc32(record, before, start)
+  return combine(crc32(record, before, start, record.length - tail.length), tail)
+}
+
+/** CRCs are linear: crc(a ‖ b) = crc(a) · x^(bits of b) + crc(b). */
+function combine(before: number, { length, crc }: Tail): number {
   let shifted = before
-  for (let rest = part.length, power = X_TO_THE_8; rest > 0 && shifted !== 0; rest >>>= 1, power = times(power, power))
+  for (let rest = length, power = X_TO_THE_8; rest > 0 && shifted !== 0; rest >>>= 1, power = times(power, power))
     if (rest & 1) shifted = times(shifted, power)
-  return (shifted ^ own) >>> 0
+  return (shifted ^ crc) >>> 0
 }
 
 function times(one: number, other: number): number {

@@ -1,4 +1,4 @@
-import { crc32, describeKey } from '../../core/disk-format/index.ts'
+import { crc32, describeKey, noteVerifiedTail } from '../../core/disk-format/index.ts'
 import { DamageError, DiskError } from '../../ports/index.ts'
 import type { Damage, DiskDone, DiskEntry, RangeEntry, SegmentFiles, SegmentRead } from '../../ports/index.ts'
 import { attempt } from './errors.ts'
@@ -11,9 +11,15 @@ const EMPTY = new Uint8Array(0)
 interface ExtentRead extends SegmentRead, Extent {
   /** The key being loaded, and its stored reference to the value's bytes in the segments. */
   readonly stored: DiskEntry
+  /** The whole value, if it ends with this extent. */
+  readonly ended: Uint8Array | undefined
 }
 
-const isLoaded = ({ into, crc }: ExtentRead): boolean => crc32(into) === crc
+function isLoaded(read: ExtentRead, pages?: PageChecksums): boolean {
+  const isIntact = pages?.verify(read, read.into) ?? crc32(read.into) === read.crc
+  if (isIntact && read.ended !== undefined) noteVerifiedTail(read.ended, read)
+  return isIntact
+}
 
 const describeMismatch = (files: SegmentFiles, { stored, segment, offset, into }: ExtentRead): string =>
   `${files.nameOf(segment)} is damaged in the ${into.length} bytes from ${offset} on, which belong to ${describeKey(stored.key)}`
@@ -25,7 +31,8 @@ function concatenate(stored: DiskEntry, chunks: readonly Chunk[], reads: ExtentR
   for (const chunk of chunks) {
     if (isExtent(chunk)) {
       const { segment, offset, length, crc } = chunk
-      reads.push({ stored, segment, offset, length, crc, into: value.subarray(at, at + length) })
+      const ended = at + length === value.length ? value : undefined
+      reads.push({ stored, ended, segment, offset, length, crc, into: value.subarray(at, at + length) })
     } else value.set(chunk, at)
     at += chunk.length
   }
@@ -42,8 +49,7 @@ export function loadSync(files: SegmentFiles, stored: DiskEntry, pages?: PageChe
     const value = concatenate(stored, decodeChunks(stored), reads)
     for (const read of reads) {
       files.read(read)
-      if (!(pages?.verify(read, read.into) ?? isLoaded(read)))
-        throw new DiskError('corrupt', describeMismatch(files, read))
+      if (!isLoaded(read, pages)) throw new DiskError('corrupt', describeMismatch(files, read))
     }
     return value
   } catch (error) {

@@ -5,7 +5,7 @@ import { attempt } from './errors.ts'
 import type { Extent } from './reference.ts'
 
 /** A shorter extent is read whole, which costs little more than one page does. */
-const PAGE_COUNT_MIN = 8
+const PAGE_COUNT_MIN = 16
 /** Limits the memory to 1 MiB. An extent counts as `OVERHEAD_COUNT` more pages, for its entry in the map. */
 const PAGE_COUNT_MAX = 128 * 1024
 const OVERHEAD_COUNT = 24

@@ -29,6 +29,7 @@ import {
   batchKey,
   crc32,
   crc32OfPart,
+  noteVerifiedTail,
   dataKey,
   decodeBatchNumber,
   decodeBootstrapRecord,
@@ -156,6 +157,14 @@ suite('crc32', ({ test }) => {
 })
 
 suite('records with a checksum', ({ test }) => {
+  test('are checked up to a tail whose CRC the disk has verified', () => {
+    const [key, tail] = [Buffer.from('key'), Buffer.alloc(20_000, 'tail')]
+    const record = withChecksum(key, Buffer.concat([Buffer.from('head'), tail]))
+    noteVerifiedTail(record, { length: tail.length, crc: crc32(tail) })
+    expect.is(verifiedPayload(key, record).length, 4 + tail.length)
+    expect.throws(() => verifiedPayload(key, record.fill(0, 7, 8)), /checksum/)
+  })
+
   test('can be opened to get their payload', async () => {
     await fc.assert(
       fc.property(anyBytes, anyBytes, (key, payload) => {
