@@ -111,6 +111,11 @@ export function createPlaceholders(inputs: Inputs, size: number, connectionCount
     '10-pairs': several(PAGE_COUNT, () => [key(), value()]),
     // Three digits match 111 keys, as `key:123*` does.
     '111-keys*': { draw: () => `${prefix}key:${100 + randomBelow(Math.floor(keyCount / 100) - 100)}*` },
+    // Too many prefixes for a round to list one twice, so none is cached.
+    'new-prefix*': {
+      draw: ({ serial }) =>
+        `${prefix}key:${Math.floor(keyCount / 10) + ((7919 * serial) % Math.floor(0.9 * keyCount))}*`
+    },
     '*suffix': { draw: () => `*y:${randomBelow(keyCount)}` },
     cached: {
       draw: () => `${prefix}cached:${randomBelow(cachedCount)}`,

@@ -71,6 +71,7 @@ const TABLE: ReadonlyArray<readonly [family: string, sizes: Sizes, rows: string]
     OBJECT ENCODING key
     REVISION key
     KEYS 111-keys*
+    KEYS new-prefix*
     KEYS *suffix
     SCAN 0 COUNT 100
     SCAN 0 MATCH 111-keys* COUNT 100
