@@ -23,7 +23,7 @@ const PARTS: Readonly<Record<string, Part>> = {
   bulk: bulkPart
 }
 
-interface Flags extends Readonly<Record<'rounds' | 'seconds' | 'seed' | 'bulkMb', number>> {
+interface Flags extends Readonly<Record<'rounds' | 'seconds' | 'seed' | 'bulkMb' | 'warmUp', number>> {
   readonly headline?: true
   readonly only?: RegExp
   readonly list?: true
@@ -32,7 +32,6 @@ interface Flags extends Readonly<Record<'rounds' | 'seconds' | 'seed' | 'bulkMb'
   readonly partitions: ReadonlyArray<Layout['partitions']>
   readonly peers?: readonly string[]
   readonly commit?: string
-  readonly warmUp?: number
 }
 
 /** The rows that run on the same processes. */
@@ -65,9 +64,7 @@ const partsHelp = Object.entries(PARTS).map(([name, { about, peers, nodes, clien
 const command = new Command('npm run bench -- sweep')
   .description('Times every feature beside its peers, in alternating rounds, and lists the worst ratio first.')
   .argument('[part...]', 'default: all')
-  .addOption(
-    new Option('--headline', 'a selection for about seven minutes').implies({ partitions: ['auto'], seconds: 0.07 })
-  )
+  .addOption(new Option('--headline', 'a selection for about 15 minutes').implies({ partitions: ['auto'] }))
   .option('--only <pattern>', 'the rows whose family and title match this regular expression, in any case', pattern)
   .option('--list', 'prints the rows, and times nothing')
   .option('--clients <n,m>', 'connections, or concurrent calls of the library', list(integer(1)))
@@ -79,7 +76,7 @@ const command = new Command('npm run bench -- sweep')
   .option('--bulk-mb <n>', 'the size of the values that bulk moves', integer(1), 80)
   .option('--rounds <n>', 'of each row', integer(1), 3)
   .option('--seconds <n>', 'of a round', duration, 0.1)
-  .option('--warm-up <n>', 'lasts until the rate of n seconds is level (default: as --seconds)', duration)
+  .option('--warm-up <n>', 'lasts until the rate of n seconds is level', duration, 0.3)
   .addHelpText('after', ['\nParts:', ...partsHelp].join('\n'))
   .parse(process.argv.slice(3), { from: 'user' })
 
@@ -141,7 +138,7 @@ async function runSweep(names: readonly string[], flags: Flags): Promise<string[
   process.once('exit', print) // an interrupted sweep prints the rows that it has
   for (const [index, { part, groups }] of plans.entries()) {
     const systems = launchers[index]!
-    const schedule = { ...flags, clusters: 1, warmUpSeconds: part.isCold ? 0 : (flags.warmUp ?? flags.seconds) }
+    const schedule = { ...flags, clusters: 1, warmUpSeconds: part.isCold ? 0 : flags.warmUp }
     const rowsOf = groups.map(({ title }): Group => ({ title, systems: systems.map((each) => each.title), rows: [] }))
     results.push(...rowsOf)
     const measured = (row: Row): void => {
