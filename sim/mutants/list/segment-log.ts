@@ -95,7 +95,7 @@ export const segmentLogMutants: readonly Mutant[] = [
     'A large value is not checked when it is read.',
     HONEST,
     'loader',
-    'crc32(into) === crc',
+    'pages?.verify(read, read.into) ?? crc32(read.into) === read.crc',
     'crc32(into) !== -crc - 1'
   ),
   mutant(
