@@ -77,14 +77,24 @@ export function flattenPairs<Item>(pairs: ReadonlyArray<readonly [Item, Item]>):
   return flat
 }
 
+/** For each length of a short string, what precedes it. Every concatenation saved is an object less to flatten. */
+const BULK_HEADS = Array.from({ length: 256 }, (_, length) => ['\r\n$', length, '\r\n'].join(''))
+
 function encodeAll(head: string, replies: readonly Reply[], protocol: Protocol): ByteString {
-  let text = `${head}\r\n`
+  let text = head
+  let isLineOpen = true
   for (const each of replies) {
-    text += encodeReply(each, protocol)
+    const bulkHead: string | undefined = typeof each === 'string' && isLineOpen ? BULK_HEADS[each.length] : undefined
+    if (bulkHead !== undefined) text = text + bulkHead + (each as ByteString)
+    else {
+      if (isLineOpen) text += '\r\n'
+      isLineOpen = typeof each === 'string'
+      text += typeof each === 'string' ? `$${each.length}\r\n${each}` : encodeReply(each, protocol)
+    }
     // Check the size while encoding: a reply that repeats one element could outgrow JavaScript's longest string.
     if (text.length > STEP_OUTPUT_BYTES_MAX) throw replyTooLarge(STEP_OUTPUT_BYTES_MAX)
   }
-  return text
+  return isLineOpen ? `${text}\r\n` : text
 }
 
 /** Reads one reply that `encodeReply` has made. @throws {DecodeError} */

@@ -89,7 +89,12 @@ interface Form {
   readonly isStored?: boolean
 }
 
-function select(args: Args, context: Context, form: Form): { members: Scored[]; withScores: boolean } {
+interface Selection {
+  readonly withScores: boolean
+  map<Element>(elementAt: (set: SortedSet, rank: number) => Element): Element[]
+}
+
+function select(args: Args, context: Context, form: Form): Selection {
   let { order, isReverse } = form
   let [withScores, offset, limit] = [false, 0, -1]
   for (let at = 3; at < args.length; at++) {
@@ -111,16 +116,16 @@ function select(args: Args, context: Context, form: Form): { members: Scored[]; 
   const set = sortedSetAt(required(args[0]), context)
   const [from, to] = range(set)
   const length = offset < 0 ? 0 : Math.min(to - from - offset, limit < 0 ? Infinity : limit)
-  const members = buildList(length, (at) =>
-    scoredAt(set, isReverse === true ? to - 1 - offset - at : from + offset + at)
-  )
-  return { members, withScores }
+  const rankAt = (at: number): number => (isReverse === true ? to - 1 - offset - at : from + offset + at)
+  return { withScores, map: (elementAt) => buildList(length, (at) => elementAt(set, rankAt(at))) }
 }
 
 const rangeCommand = (usage: string, what: string, form: Form): Command =>
   readCommand(usage, -4, `Returns the members ${what}`, (_key, args, context) => {
-    const { members, withScores } = select(args, context, form)
-    return scoredReply(members, withScores)
+    const selection = select(args, context, form)
+    return selection.withScores
+      ? scoredReply(selection.map(scoredAt), true)
+      : selection.map((set, rank) => set.memberAt(rank))
   })
 
 const countCommand = (name: string, what: string, order: Order): Command =>
@@ -158,7 +163,7 @@ export const SORTED_SET_RANGE_COMMANDS: readonly Command[] = [
     `ZRANGESTORE destination source start stop [BYSCORE|BYLEX] [REV] ${LIMIT}`,
     -5,
     'Stores the members in a range under another key',
-    (key, args, context) => storeScored(key, select(args.slice(1), context, { isStored: true }).members, context),
+    (key, args, context) => storeScored(key, select(args.slice(1), context, { isStored: true }).map(scoredAt), context),
     { keys: [1, 2, 1] }
   ),
   countCommand('ZCOUNT', BY_SCORE, 'score'),

@@ -29,18 +29,19 @@ const LONG = 255
 /** A string with its length before it, so that several can follow each other. */
 export const withLengthPrefix = (text: ByteString): ByteString => lengthPrefix(text.length) + text
 
-/** Decodes length-prefixed strings (see `withLengthPrefix`). With `count`, returns that many, followed by the remaining text. */
-export function splitLengthPrefixed(text: ByteString, count = Infinity): ByteString[] {
+/** Splits a text into the length-prefixed string that begins it (see `withLengthPrefix`), and the rest. */
+export function takeLengthPrefixed(text: ByteString): [first: ByteString, rest: ByteString] {
+  const isLong = text.charCodeAt(0) === LONG
+  const end = isLong ? 4 + readFixedUint(text, 1, 3) : 1 + text.charCodeAt(0)
+  return [text.slice(isLong ? 4 : 1, end), text.slice(end)]
+}
+
+export function splitLengthPrefixed(text: ByteString): ByteString[] {
   const parts: ByteString[] = []
-  let at = 0
-  while (parts.length < count && at < text.length) {
-    let length = text.charCodeAt(at++)
-    if (length === LONG) {
-      length = readFixedUint(text, at, 3)
-      at += 3
-    }
-    parts.push(text.slice(at, (at += length)))
+  for (let rest = text; rest !== '';) {
+    const pair = takeLengthPrefixed(rest)
+    parts.push(pair[0])
+    rest = pair[1]
   }
-  if (count !== Infinity) parts.push(text.slice(at))
   return parts
 }

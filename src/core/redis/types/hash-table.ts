@@ -1,6 +1,6 @@
 import { textHash } from '../../../base/index.ts'
 import type { ByteString } from '../../../../protocols/kv/index.ts'
-import { encodeFixedUint, readFixedUint, withLengthPrefix, splitLengthPrefixed } from '../storage/byte-strings.ts'
+import { encodeFixedUint, readFixedUint, takeLengthPrefixed, withLengthPrefix } from '../storage/byte-strings.ts'
 import type { Collection } from '../storage/collection.ts'
 import { byKey } from '../storage/counted-btree.ts'
 import type { Item, CountedBTree } from '../storage/counted-btree.ts'
@@ -27,7 +27,7 @@ const itemOf = (field: ByteString, value: ByteString): Item => ({
   value: withLengthPrefix(field) + value
 })
 /** Decodes a tree item's value into the hash field and its value. */
-const pairOf = (element: ByteString): Pair => splitLengthPrefixed(element, 1) as [ByteString, ByteString]
+const pairOf: (element: ByteString) => Pair = takeLengthPrefixed
 
 /**
  * A map from fields to values, stored in a collection's first tree. Backs hashes, sets (with empty values) and sorted
