@@ -96,7 +96,7 @@ export const segmentLogMutants: readonly Mutant[] = [
     HONEST,
     'loader',
     'pages?.verify(read, read.into) ?? crc32(read.into) === read.crc',
-    'crc32(into) !== -crc - 1'
+    'pages?.verify(read, read.into) !== null'
   ),
   mutant(
     'cached-record-trusted',
