@@ -8,7 +8,7 @@ import type { Row, Sample } from './runner.ts'
  * The commit that the working tree is compared with. Advance it only after a speedup, so that small regressions
  * accumulate until they are detected.
  */
-export const BASELINE_COMMIT = 'e8b7e449'
+export const BASELINE_COMMIT = '1f148599a'
 
 /**
  * For each metric, the ratio of the working tree to the baseline beyond which a benchmark round counts as a regression
