@@ -1,10 +1,11 @@
 /** Tracks which records have changed since a backup (`src/tools/backup/DESIGN.md`, "Tracked changes"). */
 import { keyText, toRevision, type Bucket, type BucketLock } from '../../base/index.ts'
 import { MARK_COUNT_MAX, storedValue, STRING_TAG, type ByteString } from '../../../protocols/kv/index.ts'
-import { UnloadedValue, valueBytesOf } from './entry-write-set.ts'
+import { valueBytesOf } from './entry-write-set.ts'
 import { isTreeRecord, isValueRecord } from './record-keys.ts'
 import type { AppliedCommands } from './state.ts'
 import type { StoredValue, ValueReader } from './types.ts'
+import { UnloadedValue } from './unloaded-value.ts'
 
 /** Roots and nodes of trees are smaller. */
 const IMAGE_BYTES_MAX = 4096

@@ -1,4 +1,3 @@
-import { DecodeError } from '../../base/index.ts'
 import type { Bucket, Revision } from '../../base/index.ts'
 import { garbageId, HAS_TREE_RECORDS, storedValue, STRING_TAG, treeRecordBytes } from '../../../protocols/kv/index.ts'
 import type { Patch, SavedKeyCursor } from '../../../protocols/kv/index.ts'
@@ -18,6 +17,7 @@ import {
   valueRecordKey
 } from './record-keys.ts'
 import type { KvPatch, KvWrite, SizeReader, StoredValue, ValueReader } from './types.ts'
+import { UnloadedValue } from './unloaded-value.ts'
 
 /** Where a client's key is stored. */
 export interface KeyLocation {
@@ -46,41 +46,6 @@ export function locateKey(
   const generation = counts.generation(bucket, database)
   const record = valueRecordKey(database, generation, key)
   return { bucket, database, generation, key, record, text: recordText(bucket, record) }
-}
-
-/**
- * A stored value whose bytes are not kept in memory. They are read again at each use, so the record must not be
- * overwritten while this object is in use.
- */
-export class UnloadedValue implements StoredValue {
-  readonly revision: Revision
-  declare readonly expiresAtMs?: number
-  declare readonly typeTag?: number
-  readonly sizeBytes: number
-  readonly #read: () => StoredValue | undefined
-
-  constructor(
-    { revision, expiresAtMs, typeTag }: Omit<StoredValue, 'value'>,
-    sizeBytes: number,
-    read: () => StoredValue | undefined
-  ) {
-    this.revision = revision
-    if (expiresAtMs !== undefined) this.expiresAtMs = expiresAtMs
-    if (typeTag !== undefined) this.typeTag = typeTag
-    this.sizeBytes = sizeBytes
-    this.#read = read
-  }
-
-  /**
-   * Loads the value by reading the record again.
-   * @throws what the reader throws, and {DecodeError} if the record is gone
-   */
-  get value(): Uint8Array {
-    const stored = this.#read()
-    if (stored === undefined)
-      throw new DecodeError('a record that was just read is missing: the replica state is damaged')
-    return stored.value
-  }
 }
 
 /** The size of a record's value in bytes, or 0 if there is no record. Does not load or copy the value. */

@@ -19,9 +19,10 @@ import type {
   TransactionResult
 } from '../../../protocols/kv/index.ts'
 import type { PartitionCounters } from './partition-counters.ts'
-import { hasExpired, locateKey, patchValue, UnloadedValue, valueBytesOf } from './entry-write-set.ts'
+import { hasExpired, locateKey, patchValue, valueBytesOf } from './entry-write-set.ts'
 import type { KeyLocation } from './entry-write-set.ts'
 import type { StoredValue, ValueReader } from './types.ts'
+import { UnloadedValue } from './unloaded-value.ts'
 import { spansBuckets } from './write-bucket.ts'
 import type { BucketOf } from './write-bucket.ts'
 
