@@ -51,7 +51,8 @@ export function corruptRecord(
     }
     return replaceBy(encodeValueRecord(key, { ...stored, ...changes[harm as keyof typeof changes] }))
   }
-  const extent = decodeChunks({ key, value }).find(isExtent)
+  const extents = decodeChunks({ key, value }).filter(isExtent)
+  const extent = extents[extents.length > 1 ? random.below(extents.length) : 0]
   if (extent === undefined) return undefined
   const { segment, offset, length } = extent
   const at = offset + random.below(length)

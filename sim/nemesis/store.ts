@@ -2,7 +2,7 @@ import { Prng } from '../../src/base/index.ts'
 import type { Scenario, Step, Workload } from '../scenario/index.ts'
 import { drawScenario, movingScenario, scalingScenario } from './draw-scenario.ts'
 import type { DrawOptions } from './draw-scenario.ts'
-import { withWideLinks } from './segments.ts'
+import { onSegments, withWideLinks } from './segments.ts'
 import { addFaults, hasAction } from './steps.ts'
 
 type Drawn = Omit<Step, 'id'>
@@ -19,6 +19,7 @@ const WORKLOADS_BY_KIND: Readonly<Record<Workload, readonly Workload[]>> = {
   upgrade: ['upgrade', 'expiry', 'counters'],
   backups: ['backups', 'large-collections', 'transactions', 'expiry'],
   'large-collections': ['large-collections', 'backups', 'transactions', 'expiry', 'watches'],
+  'large-strings': ['large-strings', 'backups'],
   restores: ['restores', 'transactions', 'expiry'],
   slots: ['slots'],
   blocks: ['blocks', 'transactions', 'expiry', 'scans', 'watches', 'backups'],
@@ -116,6 +117,7 @@ function drawStore(
     }
   }
   const faulty = addFaults(scenario, [...upgrades, ...wrong.flatMap((node) => drawWallClock(random, node, durationUs))])
+  if (workloads.includes('large-strings')) return withPages(seed, faulty)
   return workloads.includes('large-collections') ? withRoomForPoints(seed, faulty) : faulty
 }
 
@@ -126,6 +128,12 @@ export const addPoints = (seed: string, base: Scenario, options: DrawOptions): S
     ['backups', 'large-collections'],
     options.operationsPerSecond ?? base.store?.operationsPerSecond ?? 30
   )
+
+/** Only the segment log stores strings in pages. The cache has room for none of them, for some, or for all. */
+function withPages(seed: string, base: Scenario): Scenario {
+  const valueCacheBytes = new Prng(`${seed}/pages`).pick([0, 400_000, 4_000_000])
+  return onSegments(seed, withWideLinks({ ...base, tuning: { ...base.tuning, valueCacheBytes } }))
+}
 
 /** Widens the links for large collections. In a fifth of the seeds, the tracked changes often exceed their memory. */
 function withRoomForPoints(seed: string, base: Scenario): Scenario {

@@ -173,6 +173,7 @@ export const WORKLOADS = [
   'upgrade',
   'backups',
   'large-collections',
+  'large-strings',
   'restores',
   'slots',
   'blocks',
@@ -189,6 +190,7 @@ export type Workload = (typeof WORKLOADS)[number]
 export const BRIEF_WORKLOADS: readonly Workload[] = [
   'blocks',
   'collections',
+  'large-strings',
   'queues',
   'retried-programs',
   'untagged',

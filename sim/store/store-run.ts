@@ -29,6 +29,7 @@ import type { Counter } from './workloads/counters.ts'
 import { FinalCheckClient } from './workloads/final-check-client.ts'
 import { GroupWorkload } from './workloads/groups.ts'
 import { LargeCollectionWorkload } from './workloads/large-collections.ts'
+import { LargeStringWorkload } from './workloads/large-strings.ts'
 import { runLocks } from './workloads/locks.ts'
 import type { Lock } from './workloads/locks.ts'
 import { isOrderly, QueueWorkload } from './workloads/queues.ts'
@@ -161,6 +162,7 @@ export class StoreRun {
     const reportBackup = (text: string): void => this.#reportAny('backup', text)
     if (this.#has('backups')) runBackups(stage, this.#readExports, reportBackup)
     if (this.#has('large-collections')) new LargeCollectionWorkload(stage).start()
+    if (this.#has('large-strings')) new LargeStringWorkload(stage).start(this.#scans)
     if (this.#has('restores')) new RestoreClient(stage, this.#readExports, reportBackup).start()
     if (this.#has('watches')) this.#watchers = runWatches(stage, this.#broken)
     if (this.#has('counters')) this.#counters = runCounters(stage)

@@ -143,6 +143,14 @@ const move: Run = (key, [name, from, to]) => {
   return values(moved)[0]!
 }
 
+function overwrite(key: TypedKeyAccessor, part: string, offset?: number): number {
+  const [old = ''] = values(key.pairs)
+  const at = offset ?? old.length
+  const text = old.slice(0, at).padEnd(at, '\0') + part + old.slice(at + part.length)
+  key.put(unnamed([text]))
+  return text.length
+}
+
 function expire({ keys, name }: TypedKeyAccessor, expiresAtMs: number | undefined): number {
   const content = keys.get(name)
   if (content === undefined || (expiresAtMs ?? content.expiresAtMs) === undefined) return 0
@@ -160,6 +168,9 @@ const COMMANDS: Readonly<Record<ValueType, Readonly<Record<string, Run>>>> = {
   string: {
     get: (key) => values(key.pairs)[0] ?? null,
     set: ({ keys, name }, args) => (keys.set(name, { type: 'string', pairs: unnamed(args) }), '+OK'),
+    getrange: (key, [start, stop]) => (values(key.pairs)[0] ?? '').slice(Number(start), Number(stop) + 1),
+    setrange: (key, [offset, part]) => overwrite(key, part, Number(offset)),
+    append: (key, [part]) => overwrite(key, part),
     mget: ({ keys, name }, others) =>
       [name, ...others].map((each) => (keys.get(each)?.type === 'string' ? keys.get(each)!.pairs[0]![1] : null)),
     exists: ({ keys, name }, others) => [name, ...others].filter((each) => keys.get(each) !== undefined).length,
