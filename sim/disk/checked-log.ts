@@ -1,5 +1,5 @@
-import { describeKey } from '../../src/core/disk-format/index.ts'
-import { DamageError, DiskError, isCleared } from '../../src/ports/index.ts'
+import { decodeValueHeader, describeKey, VALUE_PAGE_BYTES } from '../../src/core/disk-format/index.ts'
+import { DamageError, DiskError, isCleared, PagePut } from '../../src/ports/index.ts'
 import type {
   ClearedRange,
   Damage,
@@ -17,6 +17,7 @@ import type {
 import type { SegmentLog } from '../../src/disk/log/index.ts'
 import { singleKeyRange } from './byte-map.ts'
 import type { ByteMap } from './byte-map.ts'
+import { toWholePut } from './page-puts.ts'
 import { readRanges } from './range-reads.ts'
 import { ReadFaultInjector } from './read-fault-injector.ts'
 import type { OpenDisk } from './virtual-disk.ts'
@@ -24,7 +25,7 @@ import type { OpenDisk } from './virtual-disk.ts'
 const NO_FAULTS = new ReadFaultInjector()
 
 export interface Batch {
-  /** The batch's operations: the same array that the node submitted. */
+  /** The batch's operations: the same array that the node submitted, with whole values in place of pages. */
   readonly operations: readonly DiskOperation[]
   /** A deep copy of `operations`, used to detect that the node mutates a batch after submitting it. */
   readonly copy: readonly DiskOperation[]
@@ -136,6 +137,9 @@ export class CheckedLog implements OpenDisk {
 
   write(given: Iterable<DiskOperation>, done: DiskDone): void {
     const operations = Array.isArray(given) ? (given as DiskOperation[]) : [...given]
+    const logged = [...operations]
+    for (const [at, each] of operations.entries())
+      if (each instanceof PagePut) operations[at] = this.#toWholePut(each, operations.slice(0, at))
     const copy = operations.map((each): DiskOperation =>
       each.kind === 'put'
         ? { kind: 'put', key: Buffer.from(each.key), value: Buffer.from(each.value) }
@@ -143,12 +147,19 @@ export class CheckedLog implements OpenDisk {
     )
     const batch = { operations, copy }
     this.#pending.push(batch)
-    this.#log.write(operations, (error) => {
+    this.#log.write(logged, (error) => {
       if (error !== undefined) this.#host.onError(error)
       else if (this.#pending.shift() === batch) this.#host.onAcknowledged(batch)
       else this.#host.broken('a batch was acknowledged before an earlier one')
       done(error)
     })
+  }
+
+  #toWholePut(put: PagePut, earlier: readonly DiskOperation[]): DiskOperation {
+    this.#host.count('puts of pages')
+    const last = [...this.#pending.flatMap(({ copy }) => copy), ...earlier].findLast(({ key }) => isSame(key, put.key))
+    const before = last === undefined ? this.#host.model.get(put.key) : last.kind === 'put' ? last.value : undefined
+    return toWholePut(put, decodeValueHeader(put.key, before ?? new Uint8Array(0)).value, VALUE_PAGE_BYTES)
   }
 
   clear(range: ClearedRange, done: DiskDone): void {

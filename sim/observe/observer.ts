@@ -1,5 +1,6 @@
 import { DecodeError } from '../../src/base/index.ts'
 import type { PeerId } from '../../src/base/index.ts'
+import { PagePut } from '../../src/ports/index.ts'
 import type { ChannelName, DiskEntry, DiskOperation, KeyRange, PartitionReport } from '../../src/ports/index.ts'
 import { AccessChecker } from '../invariants/access-checker.ts'
 import { ClusterChecker } from '../invariants/cluster-checker.ts'
@@ -145,6 +146,7 @@ export class ClusterObserver implements Watcher {
     )
     submitted.set(operations, logs)
     for (const operation of operations) {
+      if (operation instanceof PagePut) continue
       try {
         scanSubmitted(operation.key, operation.kind === 'put' ? operation.value : undefined, this.#submittedVisitor)
       } catch (error) {

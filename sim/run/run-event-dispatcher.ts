@@ -1,4 +1,5 @@
 import type { PeerId } from '../../src/base/index.ts'
+import { PagePut } from '../../src/ports/index.ts'
 import type { ChannelName, DiskEntry, DiskOperation, KeyRange, PartitionReport } from '../../src/ports/index.ts'
 import type { TraceHash } from '../kernel/trace-hash.ts'
 import type { Fact, ClusterObserver, Violation } from '../observe/index.ts'
@@ -68,7 +69,7 @@ export class RunEventDispatcher implements Watcher {
     this.#mark(MARK.submitted, atUs, node)
     for (const operation of operations) {
       this.#hash.bytes(operation.key)
-      if (operation.kind === 'put') this.#hash.bytes(operation.value)
+      if (operation.kind === 'put' && !(operation instanceof PagePut)) this.#hash.bytes(operation.value)
     }
     this.#observer.onSubmitted(atUs, node, operations)
     this.#store?.submitted(atUs, operations)

@@ -1,9 +1,10 @@
 import { Prng, silentLogger } from '../../src/base/index.ts'
-import { DiskError } from '../../src/ports/index.ts'
+import { DiskError, MultipartPut, touches } from '../../src/ports/index.ts'
 import type { DiskDone, DiskOperation, ReadView } from '../../src/ports/index.ts'
-import { REFERRERS_RANGE, SegmentLog } from '../../src/disk/log/index.ts'
+import { attempt, PAGE_COUNT_MIN, REFERRERS_RANGE, SegmentLog } from '../../src/disk/log/index.ts'
 import type { SegmentLogOptions } from '../../src/disk/log/index.ts'
 import type { ByteMap } from '../disk/byte-map.ts'
+import { toWholePut } from '../disk/page-puts.ts'
 import { VirtualDisk } from '../disk/virtual-disk.ts'
 import { FILE_DAMAGES, VirtualFiles } from '../disk/virtual-files.ts'
 import { Timeline } from '../kernel/event-queue.ts'
@@ -41,7 +42,15 @@ export function runLog(seed: number): LogRunResult {
 }
 
 class SegmentLogSimulation {
-  readonly counts = { batches: 0, crashes: 0, crashesInStarts: 0, damages: 0, rejectedStarts: 0, damagedTails: 0 }
+  readonly counts = {
+    batches: 0,
+    pagePuts: 0,
+    crashes: 0,
+    crashesInStarts: 0,
+    damages: 0,
+    rejectedStarts: 0,
+    damagedTails: 0
+  }
   readonly files: VirtualFiles
   readonly database: VirtualDisk
   readonly #random: Prng
@@ -194,7 +203,7 @@ class SegmentLogSimulation {
     const [disk, model, random] = [this.#disk, this.#model, this.#random]
     const drawn = random.below(100)
     if (drawn < 60) {
-      if (model.batches.length < 3) this.#write(this.#workload.batch())
+      if (model.batches.length < 3) this.#writeWithPages(this.#workload.batch())
     } else if (drawn < 70) model.checkGet(disk, model.visible(disk), this.#workload.key())
     else if (drawn < 76) this.#readRanges(model.visible(disk))
     else if (drawn < 82) this.#readFromView()
@@ -213,11 +222,40 @@ class SegmentLogSimulation {
     }
   }
 
-  #write(batch: readonly DiskOperation[]): void {
+  #writeWithPages(batch: DiskOperation[]): void {
+    const logged = [...batch]
+    const { pageBytes } = this.#options
+    for (let left = this.#random.below(3); left > 0; left--) {
+      const key = this.#workload.dataKey()
+      const rest = this.#pagesOf(key, batch)
+      if (rest === undefined) continue
+      const put = this.#workload.pagePut(key, rest.length, pageBytes)
+      this.counts.pagePuts++
+      logged.push(put)
+      batch.push(toWholePut(put, rest, pageBytes))
+    }
+    this.#write(batch, logged)
+  }
+
+  /** What follows the head of a key's value after all pending batches and `batch`, if that is stored in pages. */
+  #pagesOf(key: Buffer, batch: readonly DiskOperation[]): Uint8Array | undefined {
+    const { acknowledged, batches, clears } = this.#model
+    if (clears.values().some((range) => touches([{ key }], range))) return undefined
+    const last = [...batches.flat(), ...batch].findLast((each) => key.equals(each.key))
+    if (last !== undefined) {
+      const rest = last instanceof MultipartPut && last.parts.length === 2 ? last.parts[1]! : undefined
+      return rest !== undefined && rest.length >= PAGE_COUNT_MIN * this.#options.pageBytes ? rest : undefined
+    }
+    const found = attempt(() => this.#disk.peek(key))
+    return found && 'isPaged' in found ? acknowledged.get(key)?.subarray(-found.restBytes) : undefined
+  }
+
+  /** @param logged what the log gets instead of `batch`, with the same effect */
+  #write(batch: readonly DiskOperation[], logged = batch): void {
     this.counts.batches++
     this.#model.batches.push(batch)
     this.#disk.write(
-      batch,
+      logged,
       this.#unlessFailed(() => {
         this.#model.written(batch)
       })

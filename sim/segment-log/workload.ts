@@ -1,6 +1,6 @@
 import type { Prng } from '../../src/base/index.ts'
 import { KEY_PREFIX } from '../../src/core/disk-format/index.ts'
-import { MultipartPut } from '../../src/ports/index.ts'
+import { MultipartPut, PagePut } from '../../src/ports/index.ts'
 import type { DiskOperation, KeyRange, RangeRead } from '../../src/ports/index.ts'
 import type { SegmentLogOptions } from '../../src/disk/log/index.ts'
 
@@ -14,7 +14,7 @@ export function drawOptions(random: Prng): SegmentLogOptions {
     segmentBytes: 512 << random.below(5),
     largeValueBytes: LARGE_BYTES,
     extentBytesMin: 24,
-    pageBytes: 4,
+    pageBytes: 16 << random.below(2),
     checkpointBytes,
     memtableBytesMax: checkpointBytes * random.between(2, 8),
     replayedSegmentsMax: random.between(2, 8),
@@ -54,7 +54,7 @@ export class DiskRequestGenerator {
   }
 
   /** Draws a data key. Low keys are drawn far more often, so that old segments keep a few live values. */
-  #dataKey(): Buffer {
+  dataKey(): Buffer {
     return Buffer.of(KEY_PREFIX.data, this.#random.below(1 + this.#random.below(this.#dataKeyCount)))
   }
 
@@ -77,8 +77,18 @@ export class DiskRequestGenerator {
   }
 
   batch(): DiskOperation[] {
-    if (this.#isUniform) return [{ kind: 'put', key: this.#dataKey(), value: this.#bytes(40, 40) }]
+    if (this.#isUniform) return [{ kind: 'put', key: this.dataKey(), value: this.#bytes(40, 40) }]
     return Array.from({ length: this.#random.below(7) }, () => this.#operation())
+  }
+
+  /** Replaces up to two pages of a value that has `restBytes` after its head, and may append to it. */
+  pagePut(key: Buffer, restBytes: number, pageBytes: number): PagePut {
+    const random = this.#random
+    const pages = new Map<number, Uint8Array>()
+    const last = Math.ceil(restBytes / pageBytes) - 1
+    for (let left = random.below(3); left > 0; left--) pages.set(random.below(last), this.#bytes(pageBytes, pageBytes))
+    if (random.chance(1, 4)) pages.set(last, this.#bytes(pageBytes, pageBytes)).set(last + 1, this.#bytes(1, pageBytes))
+    return new PagePut(key, pages, ({ length, crc }) => Buffer.from(`${length} ${crc}`))
   }
 
   #operation(): DiskOperation {
@@ -87,7 +97,7 @@ export class DiskRequestGenerator {
       case 0:
         return { kind: 'delete', key: this.key() }
       case 1:
-        return { kind: 'put', key: this.#dataKey(), value: this.#bytes(0, LARGE_BYTES) }
+        return { kind: 'put', key: this.dataKey(), value: this.#bytes(0, LARGE_BYTES) }
       case 2:
         return { kind: 'put', key: this.key(), value: this.#bytes(20, 300) }
       case 3: {
@@ -97,7 +107,7 @@ export class DiskRequestGenerator {
       }
       default:
         return new MultipartPut(
-          this.#dataKey(),
+          this.dataKey(),
           Array.from({ length: random.between(1, 2) }, () => [this.#bytes(0, 12), this.#view()]).flat()
         )
     }

@@ -33,8 +33,32 @@ export class MultipartPut {
   }
 }
 
-/** The size of an operation's value in bytes, 0 for a delete. Does not concatenate the parts. */
+/**
+ * A put that replaces the head and some pages of a value that `isPaged` (`ValueHead`), and keeps its other pages. It
+ * may add pages, but drops none. Only a disk with `getPart` takes it.
+ */
+export class PagePut {
+  readonly kind = 'put'
+  readonly key: Uint8Array
+  /** The new pages by their index. All but the value's last one have `VALUE_PAGE_BYTES`. */
+  readonly pages: ReadonlyMap<number, Uint8Array>
+  /** Encodes the new head, given the length and the CRC-32 of all pages. */
+  readonly encodeHead: (rest: { readonly length: number; readonly crc: number }) => Uint8Array
+
+  constructor(key: Uint8Array, pages: PagePut['pages'], encodeHead: PagePut['encodeHead']) {
+    this.key = key
+    this.pages = pages
+    this.encodeHead = encodeHead
+  }
+
+  get value(): Uint8Array {
+    throw new TypeError('only a disk with pages knows the whole value of a PagePut')
+  }
+}
+
+/** The bytes of values that an operation writes. Does not concatenate the parts. */
 export function valueSizeOf(operation: DiskOperation): number {
+  if (operation instanceof PagePut) return operation.pages.values().reduce((sum, page) => sum + page.length, 0)
   if (operation instanceof MultipartPut) return operation.parts.reduce((sum, part) => sum + part.length, 0)
   return operation.kind === 'put' ? operation.value.length : 0
 }
@@ -67,6 +91,8 @@ export interface DiskEntry {
 export interface ValueHead {
   readonly head: Uint8Array
   readonly restBytes: number
+  /** Whether `Disk.getPart` and `PagePut` work on the rest. Only `Disk.peek` tells. */
+  readonly isPaged?: boolean
 }
 
 /** A record that cannot be read, on a disk that works otherwise. */
@@ -254,10 +280,9 @@ export interface Disk {
    */
   peek?(key: Uint8Array): Uint8Array | ValueHead | undefined
   /**
-   * Reads and verifies a part of what follows a value's head. Undefined if that takes a `get`, which also reports any
-   * damage.
+   * Reads and verifies a part of what follows a value's head. Undefined unless the value `isPaged`.
    * @param start below `end`, which is at most `ValueHead.restBytes`
-   * @throws {DiskError}
+   * @throws as `get` does
    */
   getPart?(key: Uint8Array, start: number, end: number): Uint8Array | undefined
   /**

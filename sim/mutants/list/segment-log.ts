@@ -51,14 +51,6 @@ export const segmentLogMutants: readonly Mutant[] = [
     ''
   ),
   mutant(
-    'damaged-pages-remembered',
-    "The checksums of an extent's pages are taken from damaged bytes.",
-    HONEST,
-    'page-checksums',
-    'if (crcs.at(-1) !== extent.crc) return false',
-    'if (crcs.at(-1) !== extent.crc) return !this.#crcs.set(idOf(extent), crcs)'
-  ),
-  mutant(
     'torn-operations-replayed',
     "The checksum of a record's operations is not checked.",
     DURABLE,
@@ -95,8 +87,8 @@ export const segmentLogMutants: readonly Mutant[] = [
     'A large value is not checked when it is read.',
     HONEST,
     'loader',
-    'pages?.verify(read, read.into) ?? crc32(read.into) === read.crc',
-    'pages?.verify(read, read.into) !== null'
+    'crc32(read.into) === read.crc',
+    'crc32(read.into) >= 0'
   ),
   mutant(
     'cached-record-trusted',
@@ -215,8 +207,8 @@ export const segmentLogMutants: readonly Mutant[] = [
     'A moved value replaces one that was written meanwhile.',
     READS,
     'cleaner',
-    'if (this.#referenceInto(segment, key) !== undefined) record',
-    'if (segment > 0) record'
+    '          : undefined\n      )',
+    '          : [bytes]\n      )'
   ),
   mutant(
     'move-undoes-clear',
@@ -271,8 +263,8 @@ export const segmentLogMutants: readonly Mutant[] = [
     'The size of a value that is not loaded includes its head.',
     READS,
     'reference',
-    'sizeOf(rest)',
-    'sizeOf([head, ...rest])'
+    'sizeOf(chunks) - chunks[0]!.length',
+    'sizeOf(chunks)'
   ),
   inCluster(
     'reference-to-start-of-entry',
@@ -295,8 +287,8 @@ export const segmentLogMutants: readonly Mutant[] = [
     'A moved value loses its first part.',
     READS,
     'cleaner',
-    'record.addReference(key, chunks)',
-    'record.addReference(key, chunks.slice(-1))'
+    '? chunks.map((chunk) =>',
+    '? chunks.slice(-1).map((chunk) =>'
   ),
   inCluster(
     'torn-tail-refuses-start',

@@ -9,7 +9,7 @@ import {
   uint32At,
   verifyChecksum
 } from './checksum.ts'
-import { crc32OfPart } from './crc32.ts'
+import { combineCrcs, crc32OfPart, type Digest } from './crc32.ts'
 import { DATA_KEY_OVERHEAD_BYTES } from './key-layout.ts'
 import { LARGE_VALUE_BYTES } from './record-codec.ts'
 
@@ -80,6 +80,13 @@ export function isSeparateValue(key: Uint8Array, { value, typeTag = STRING_TAG }
 export function valueRecordParts(key: Uint8Array, stored: StoredValue): Uint8Array[] {
   const { value, revision, expiresAtMs, typeTag } = stored
   return extendChecksum(encodeValueRecord(key, storedValue(NO_BYTES, revision, expiresAtMs, typeTag)), [value])
+}
+
+/** The first buffer of `valueRecordParts` for a string of which only the length and the CRC are at hand. */
+export function encodeStringHead(key: Uint8Array, { revision, expiresAtMs }: StoredValue, value: Digest): Buffer {
+  const head = encodeValueRecord(key, storedValue(NO_BYTES, revision, expiresAtMs, STRING_TAG))
+  head.writeUInt32BE(combineCrcs(uint32At(head, 0), value))
+  return head
 }
 
 /**

@@ -1,13 +1,14 @@
 /**
  * The log's own records in the database. Readers of the disk never see them, and writers must keep out of their ranges.
  */
-import { Writer } from '../../base/index.ts'
+import { keyText, Writer } from '../../base/index.ts'
 import { decodeWithChecksum, encodeWithChecksum, KEY_PREFIX, withChecksum } from '../../core/disk-format/index.ts'
 import { DiskError } from '../../ports/index.ts'
 import type { Disk, DiskEntry, DiskOperation, KeyRange } from '../../ports/index.ts'
 import { decodeOrCorrupt } from './errors.ts'
 import type { OperationCursor } from './operations.ts'
-import type { Position } from './reference.ts'
+import { coalesce, isExtent } from './reference.ts'
+import type { Chunk, Extent, Position } from './reference.ts'
 
 /** A position in the log before which every batch has been written to the database. */
 export interface Checkpoint extends Position {
@@ -15,8 +16,8 @@ export interface Checkpoint extends Position {
 }
 
 /**
- * A key that refers to a segment file: its value was written at `offset` of that segment. `sizeBytes` counts the key
- * and the value. The key may have been overwritten since.
+ * A key that refers to a segment file: its value, or a run of its pages, was written at `offset` of that segment.
+ * `sizeBytes` counts the key and those bytes. The key may have been overwritten since.
  */
 export interface Referrer {
   readonly key: Uint8Array
@@ -28,6 +29,8 @@ export interface Referrer {
 export interface Changes {
   readonly cursor: OperationCursor
   readonly starts: readonly number[]
+  /** For some keys, by `keyText`, chunks that earlier checkpoints have put on the referrer lists. */
+  readonly listed: ReadonlyMap<string, readonly Chunk[]>
 }
 
 const CHECKPOINT_KEY = Buffer.of(KEY_PREFIX.checkpoint)
@@ -95,7 +98,7 @@ export const referrersRange = (first: number, last: number): KeyRange => ({
  * segment: the changed keys whose values are stored in that segment.
  */
 export function* withReferrers(
-  { cursor, starts }: Changes,
+  { cursor, starts, listed }: Changes,
   checkpoint: Position,
   others: readonly DiskOperation[]
 ): Generator<DiskOperation> {
@@ -103,7 +106,8 @@ export function* withReferrers(
   for (const start of starts) {
     const { operation, extents } = cursor.seek(start)
     const { key } = operation
-    for (const { segment, offset, length } of extents) {
+    const before = extents.length > 0 && listed.size > 0 ? listed.get(keyText(key)) : undefined
+    for (const { segment, offset, length } of coalesce(before === undefined ? extents : without(before, extents))) {
       if (!lists.has(segment)) lists.set(segment, new Writer())
       lists
         .get(segment)!
@@ -118,6 +122,12 @@ export function* withReferrers(
     yield { kind: 'put', key, value: withChecksum(key, list.finish()) }
   }
   yield* others
+}
+
+/** Drops the extents that a value has kept. Listed again, they would make their segments look more live than they are. */
+function without(before: readonly Chunk[], extents: readonly Extent[]): Extent[] {
+  const kept = before.filter(isExtent)
+  return extents.filter(({ segment, offset }, at) => kept[at]?.segment !== segment || kept[at].offset !== offset)
 }
 
 const LENGTH_FIELD = 2

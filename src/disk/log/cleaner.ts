@@ -11,7 +11,6 @@ import type { SegmentLogOptions } from './options.ts'
 import type { RecordBuilder } from './record-builder.ts'
 import { isExtent, decodeChunks, sizeOf } from './reference.ts'
 import type { Extent, Chunk } from './reference.ts'
-import { getStoredValue } from './read-view.ts'
 import type { LogWriter } from './writer.ts'
 
 /**
@@ -80,6 +79,13 @@ interface Reference extends DiskEntry {
   readonly chunks: readonly Chunk[]
 }
 
+/** The extents that a key has in the segment that is being emptied, and their bytes. */
+interface Move {
+  readonly key: Uint8Array
+  readonly extents: readonly Extent[]
+  readonly bytes: Uint8Array
+}
+
 interface CleaningJob {
   readonly segment: number
   readonly lists: readonly DiskEntry[]
@@ -125,6 +131,7 @@ function tally(lists: readonly DiskEntry[]): { count: number; sizeBytes: number 
 const referrersIn = (lists: readonly DiskEntry[], isWanted?: (sizeBytes: number) => boolean) =>
   lists.values().flatMap((list) => decodeReferrers(list, isWanted))
 
+const placeOf = ({ offset, length }: Extent): string => `${offset} ${length}`
 const isIn = (segment: number, chunk: Chunk): chunk is Extent => isExtent(chunk) && chunk.segment === segment
 
 /**
@@ -138,7 +145,6 @@ export class SegmentCleaner {
    * Reads the database without filling its cache. Most keys that the cleaner looks up are dead, and their blocks would
    * evict those that clients read.
    */
-  readonly #lookups: Pick<Disk, 'get'>
   readonly #files: SegmentFiles
   readonly #options: SegmentLogOptions
   readonly #log: Logger
@@ -187,9 +193,6 @@ export class SegmentCleaner {
     this.#damaged = damaged
     this.#writer = writer
     this.#database = database
-    this.#lookups = {
-      get: (key) => (database.getUncached === undefined ? database.get(key) : database.getUncached(key))
-    }
     this.#files = files
     this.#options = options
     this.#log = log
@@ -336,7 +339,7 @@ export class SegmentCleaner {
     const liveBytesMax = this.#mayMoveFrom(segment) ? LIVE_SHARE_MAX[this.#mode] * writtenBytes : 0
     // This spares a bulk write the tally, since its young segments are all live.
     const [first] = liveBytesMax === 0 ? referrersIn(lists) : []
-    if (first !== undefined && this.#isLive(segment, first)) return false
+    if (first !== undefined && this.#liveShare(segment, first) > 0) return false
     const gapBytes = tally(lists).sizeBytes / SAMPLE_COUNT
     const isFull = this.#mode === 'full'
     let [passedBytes, liveBytes, deadCount] = [0, 0, 0]
@@ -356,8 +359,9 @@ export class SegmentCleaner {
       : referrersIn(lists, isSampled)
     for (const referrer of samples) {
       const weight = weights.shift()!
-      if (this.#isLive(segment, referrer)) liveBytes += weight * gapBytes
-      else deadCount += weight
+      const share = this.#liveShare(segment, referrer)
+      liveBytes += share * weight * gapBytes
+      deadCount += (1 - share) * weight
       if (liveBytes > liveBytesMax) return false
     }
     // On a full disk, the overhead of headers and references alone can make a fully live segment look worth emptying.
@@ -366,19 +370,21 @@ export class SegmentCleaner {
   }
 
   /**
-   * Whether the key's current value is at this offset of the segment. Its earlier values in the same segment are dead.
+   * The share of a referrer's bytes that its key's current value still has. Its earlier values in the same segment are
+   * dead.
    * @throws {DiskError}
    */
-  #isLive(segment: number, { key, offset }: Referrer): boolean {
-    return (
-      this.#referenceInto(segment, key)?.chunks.some((chunk) => isIn(segment, chunk) && chunk.offset === offset) ===
-      true
+  #liveShare(segment: number, { key, offset, sizeBytes }: Referrer): number {
+    const length = sizeBytes - key.length
+    const live = this.#referenceInto(segment, key)?.chunks.filter(
+      (chunk) => isIn(segment, chunk) && chunk.offset >= offset && chunk.offset < offset + length
     )
+    return live === undefined ? 0 : Math.min(1, sizeOf(live) / length)
   }
 
   /** Looks up where a key's value is stored. Undefined unless part of it is in `segment`. @throws {DiskError} */
   #referenceInto(segment: number, key: Uint8Array): Reference | undefined {
-    const value = getStoredValue(this.#writer.memtable, this.#lookups, key)
+    const value = this.#writer.getStored(key)
     if (value === undefined) return undefined
     const chunks = decodeChunks({ key, value })
     return chunks.some((chunk) => isIn(segment, chunk)) ? { key, value, chunks } : undefined
@@ -393,7 +399,7 @@ export class SegmentCleaner {
     const { segment } = emptying
     const { appendedBytes } = this.#writer
     const loader = new ValueLoader(this.#files)
-    const moves: Reference[] = []
+    const moves: Move[] = []
     let leftBytes = Math.max(this.#options.moveBytes, appendedBytes - emptying.appendedBytes)
     const filledShare = (appendedBytes - emptying.appendedBytes) / this.#options.segmentBytes
     const countMax = Math.min(Math.max(LOOKUPS, KEEP_UP_FACTOR * filledShare * emptying.keyCount), LOOKUPS_MAX)
@@ -407,11 +413,9 @@ export class SegmentCleaner {
         const live = this.#referenceInto(segment, emptying.referrers.next().value!.key)
         if (live === undefined || moving.has(keyText(live.key))) continue
         moving.add(keyText(live.key))
-        moves.push({
-          ...live,
-          chunks: live.chunks.map((chunk) => (isIn(segment, chunk) ? loader.concatenate(live, [chunk]) : chunk))
-        })
-        leftBytes -= sizeOf(live.chunks)
+        const extents = live.chunks.filter((chunk) => isIn(segment, chunk))
+        moves.push({ key: live.key, extents, bytes: loader.concatenate(live, extents) })
+        leftBytes -= sizeOf(extents)
       }
     }
     if (this.#database.verifyTogether === undefined) lookUp()
@@ -463,15 +467,22 @@ export class SegmentCleaner {
   }
 
   /**
-   * Adds the values that are moved out of `segment` to a log record. Skips keys that were overwritten meanwhile, which
-   * is the case if they no longer refer to `segment`.
+   * Adds the values that are moved out of `segment` to a log record. Of a key that was written meanwhile, only the
+   * chunks that still refer to `segment` are moved.
    * @returns false if one of the keys is in a range that is being cleared. Moving that key could bring it back, and
    * freeing its segment is not safe before the clear has ended
    */
-  #addMoves(record: RecordBuilder, segment: number, moves: readonly Reference[]): boolean {
+  #addMoves(record: RecordBuilder, segment: number, moves: readonly Move[]): boolean {
     if (moves.some(({ key }) => this.#writer.isClearing(key))) return false
-    for (const { key, chunks } of moves)
-      if (this.#referenceInto(segment, key) !== undefined) record.addReference(key, chunks)
+    for (const { key, extents, bytes } of moves) {
+      let end = 0
+      const loaded = new Map(extents.map((extent) => [placeOf(extent), bytes.subarray(end, (end += extent.length))]))
+      record.change(key, (chunks) =>
+        chunks.some((chunk) => isIn(segment, chunk))
+          ? chunks.map((chunk) => (isIn(segment, chunk) ? loaded.get(placeOf(chunk))! : chunk))
+          : undefined
+      )
+    }
     return true
   }
 

@@ -1,6 +1,9 @@
 import { DecodeError } from '../../base/index.ts'
 import { DiskError } from '../../ports/index.ts'
 
+/** Stands for a damaged value: it is too short to be a record. */
+export const UNREADABLE = new Uint8Array(0)
+
 export function decodeOrCorrupt<Value>(decode: () => Value): Value {
   try {
     return decode()

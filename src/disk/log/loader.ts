@@ -2,8 +2,7 @@ import { crc32, describeKey, noteVerifiedTail } from '../../core/disk-format/ind
 import { DamageError, DiskError } from '../../ports/index.ts'
 import type { Damage, DiskDone, DiskEntry, RangeEntry, SegmentFiles, SegmentRead } from '../../ports/index.ts'
 import { attempt } from './errors.ts'
-import { describeDamage, isExtent, isReference, decodeChunks, sizeOf } from './reference.ts'
-import type { PageChecksums } from './page-checksums.ts'
+import { coalesce, describeDamage, isExtent, isReference, decodeChunks, sizeOf } from './reference.ts'
 import type { Chunk, Extent } from './reference.ts'
 
 const EMPTY = new Uint8Array(0)
@@ -15,8 +14,8 @@ interface ExtentRead extends SegmentRead, Extent {
   readonly ended: Uint8Array | undefined
 }
 
-function isLoaded(read: ExtentRead, pages?: PageChecksums): boolean {
-  const isIntact = pages?.verify(read, read.into) ?? crc32(read.into) === read.crc
+function isLoaded(read: ExtentRead): boolean {
+  const isIntact = crc32(read.into) === read.crc
   if (isIntact && read.ended !== undefined) noteVerifiedTail(read.ended, read)
   return isIntact
 }
@@ -28,7 +27,7 @@ const describeMismatch = (files: SegmentFiles, { stored, segment, offset, into }
 function concatenate(stored: DiskEntry, chunks: readonly Chunk[], reads: ExtentRead[]): Uint8Array {
   const value = Buffer.allocUnsafe(sizeOf(chunks))
   let at = 0
-  for (const chunk of chunks) {
+  for (const chunk of coalesce(chunks)) {
     if (isExtent(chunk)) {
       const { segment, offset, length, crc } = chunk
       const ended = at + length === value.length ? value : undefined
@@ -40,16 +39,16 @@ function concatenate(stored: DiskEntry, chunks: readonly Chunk[], reads: ExtentR
 }
 
 /**
- * Reads the value that `stored` refers to, on the main thread.
+ * Reads the value that `stored` refers to, or some of its `chunks`, on the main thread.
  * @throws {DiskError} a `DamageError` if the files work, but the value cannot be read
  */
-export function loadSync(files: SegmentFiles, stored: DiskEntry, pages?: PageChecksums): Uint8Array {
+export function loadSync(files: SegmentFiles, stored: DiskEntry, chunks?: readonly Chunk[]): Uint8Array {
   try {
     const reads: ExtentRead[] = []
-    const value = concatenate(stored, decodeChunks(stored), reads)
+    const value = concatenate(stored, chunks ?? decodeChunks(stored), reads)
     for (const read of reads) {
       files.read(read)
-      if (!isLoaded(read, pages)) throw new DiskError('corrupt', describeMismatch(files, read))
+      if (!isLoaded(read)) throw new DiskError('corrupt', describeMismatch(files, read))
     }
     return value
   } catch (error) {

@@ -3,6 +3,7 @@ import type { DiskEntry, DiskOperation, KeyRange } from '../../ports/index.ts'
 import { isOwnKey } from './checkpoint-records.ts'
 import type { Changes } from './checkpoint-records.ts'
 import { OperationCursor } from './operations.ts'
+import type { Chunk } from './reference.ts'
 
 /** The memory overhead of one change in the memtable, in bytes, in addition to its key and value. */
 const CHANGE_OVERHEAD_BYTES = 64
@@ -14,6 +15,7 @@ const LAYER_BYTES_MIN = 16 * 1024
  */
 class MemtableLayer {
   sizeBytes = 0
+  readonly listed = new Map<string, readonly Chunk[]>()
   #cursor = new OperationCursor(Buffer.alloc(0))
   /** The offset of the first bulk record, and that of the first change that no read has needed yet. */
   #bulkAt = Infinity
@@ -45,7 +47,7 @@ class MemtableLayer {
     this.#open(bulkAt)
     const starts = [...this.#index.values()].filter((start) => start < bulkAt)
     for (cursor.end = bulkAt; cursor.next(this.sizeBytes);) starts.push(cursor.start)
-    return { cursor, starts }
+    return { cursor, starts, listed: this.listed }
   }
 
   /** Indexes or groups the changes before the offset `end`. */
@@ -127,6 +129,12 @@ export class Memtable {
     for (const cursor = new OperationCursor(operations); cursor.next();) count++
     this.#waiting.add(operations, count >= this.#bulkCountMin)
     this.#waitingBytes += CHANGE_OVERHEAD_BYTES * count + operations.length
+  }
+
+  /** To be called before `add`, with `RecordBuilder.replaced`. Only a value that a checkpoint has taken is listed. */
+  noteReplaced(replaced: ReadonlyMap<string, readonly Chunk[]>): void {
+    for (const [text, chunks] of replaced)
+      if (this.#waiting.get(Buffer.from(text, 'latin1'), text) === undefined) this.#waiting.listed.set(text, chunks)
   }
 
   get(key: Uint8Array): DiskOperation | undefined {

@@ -1,5 +1,5 @@
 import { GIB, KIB, MIB } from '../../base/index.ts'
-import { LARGE_VALUE_BYTES } from '../../core/disk-format/index.ts'
+import { LARGE_VALUE_BYTES, VALUE_PAGE_BYTES } from '../../core/disk-format/index.ts'
 
 export interface SegmentLogOptions {
   /**
@@ -18,7 +18,7 @@ export interface SegmentLogOptions {
    * rarely read, and for each part of a multipart value. For smaller data, a reference saves too little.
    */
   readonly extentBytesMin: number
-  /** The unit in which parts of a large value are read and verified. Smaller pages take more memory for checksums. */
+  /** The unit in which parts of a long value are read and replaced. Smaller pages make its reference longer. */
   readonly pageBytes: number
   /**
    * A checkpoint begins when the waiting changes take this many bytes of memory. Larger checkpoints block the event
@@ -58,7 +58,7 @@ export function segmentLogOptions(capacityBytes: number, batchBytesMax: number):
     segmentBytes: Math.min(8 * MIB, Math.max(MIB / 2, Math.floor(capacityBytes / 512))),
     largeValueBytes: LARGE_VALUE_BYTES,
     extentBytesMin: 256,
-    pageBytes: 4 * KIB,
+    pageBytes: VALUE_PAGE_BYTES,
     checkpointBytes: Math.min(128 * KIB, memtableBytesMax / 2),
     bulkCountMin: 512,
     memtableBytesMax,

@@ -13,7 +13,6 @@ import type {
 import { attempt } from './errors.ts'
 import { loadSync, ValueLoader } from './loader.ts'
 import type { FrozenMemtable } from './memtable.ts'
-import type { PageChecksums } from './page-checksums.ts'
 import { divideAfter, readMerged } from './range-reads.ts'
 import type { RangesDone } from './range-reads.ts'
 import { isReference } from './reference.ts'
@@ -41,11 +40,10 @@ export function getStoredValue(
 export function loadValue(
   files: SegmentFiles,
   key: Uint8Array,
-  stored: Uint8Array | undefined,
-  pages?: PageChecksums
+  stored: Uint8Array | undefined
 ): Uint8Array | undefined {
   if (stored === undefined || !isReference(stored)) return stored
-  return loadSync(files, { key, value: stored }, pages)
+  return loadSync(files, { key, value: stored })
 }
 
 /** A consistent snapshot of the database and the memtable, which retains the segments that they refer to. */

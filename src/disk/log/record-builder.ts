@@ -1,11 +1,20 @@
-import { crc32OfPart, isDataKey, KEY_PREFIX } from '../../core/disk-format/index.ts'
-import { MultipartPut } from '../../ports/index.ts'
+import { keyText } from '../../base/index.ts'
+import {
+  combineCrcs,
+  crc32OfPages,
+  crc32OfPart,
+  describeKey,
+  isDataKey,
+  KEY_PREFIX
+} from '../../core/disk-format/index.ts'
+import { DiskError, MultipartPut, PagePut } from '../../ports/index.ts'
 import type { DiskOperation } from '../../ports/index.ts'
+import { attempt, UNREADABLE } from './errors.ts'
 import type { SegmentLogOptions } from './options.ts'
 import { OperationWriter } from './operations.ts'
 import { HEADER_BYTES } from './record.ts'
-import { isExtent, isReference } from './reference.ts'
-import type { Extent, Chunk, Position } from './reference.ts'
+import { decodeChunks, isExtent, isPaged, isReference, PAGE_COUNT_MIN, sizeOf } from './reference.ts'
+import type { Chunk, Position } from './reference.ts'
 import type { SegmentManager } from './segment-manager.ts'
 
 /**
@@ -47,24 +56,40 @@ export class WrittenBufferIndex {
 export class RecordBuilder {
   readonly extents: Uint8Array[] = []
   readonly operations = new OperationWriter()
+  /** For each key whose new value may keep extents of the old one: the chunks that it had before this record. */
+  readonly replaced = new Map<string, readonly Chunk[]>()
+  /** The paged values that this record has written so far. */
+  readonly #paged = new Map<string, readonly Chunk[]>()
+  readonly #getStored: (key: Uint8Array) => Uint8Array | undefined
   readonly #segments: SegmentManager
   readonly #written: WrittenBufferIndex
   readonly #options: SegmentLogOptions
   /** The offset in the segment at which the next extent is written. */
   #offset: number
 
-  /** Begins the record that will be written at `segments.end`. */
-  constructor(segments: SegmentManager, written: WrittenBufferIndex, options: SegmentLogOptions) {
+  /**
+   * Begins the record that will be written at `segments.end`.
+   * @param getStored returns a key's value or reference after all earlier records
+   */
+  constructor(
+    segments: SegmentManager,
+    written: WrittenBufferIndex,
+    options: SegmentLogOptions,
+    getStored: (key: Uint8Array) => Uint8Array | undefined
+  ) {
+    this.#getStored = getStored
     this.#segments = segments
     this.#written = written
     this.#options = options
     this.#offset = segments.end.offset + HEADER_BYTES
   }
 
+  /** @throws {DiskError} if a `PagePut` cannot look up its value */
   add(operation: DiskOperation): void {
-    if (operation instanceof MultipartPut) this.addReference(operation.key, operation.parts)
+    if (operation instanceof MultipartPut) this.#addReference(operation.key, operation.parts)
+    else if (operation instanceof PagePut) this.#addPages(operation)
     else if (operation.kind === 'put' && this.#staysInSegment(operation.key, operation.value))
-      this.addReference(operation.key, [operation.value])
+      this.#addReference(operation.key, [operation.value])
     else this.operations.add(operation)
   }
 
@@ -75,15 +100,62 @@ export class RecordBuilder {
     return value.length >= bytesMin || isReference(value)
   }
 
-  addReference(key: Uint8Array, chunks: readonly Chunk[]): void {
-    const placed = chunks.map((chunk) =>
-      isExtent(chunk) || chunk.length < this.#options.extentBytesMin ? chunk : this.#place(key, chunk)
-    )
-    for (const chunk of placed) if (isExtent(chunk)) this.#segments.referTo(chunk.segment)
+  /**
+   * Replaces some chunks of a key's current value, which may have none.
+   * @param edit returns the new chunks, or undefined to write nothing
+   * @throws {DiskError}
+   */
+  change(key: Uint8Array, edit: (chunks: readonly Chunk[]) => readonly Chunk[] | undefined): void {
+    const text = keyText(key)
+    let before = this.#paged.get(text)
+    if (before === undefined) {
+      const value = this.#getStored(key)
+      before = value === undefined ? [] : decodeChunks({ key, value })
+      if (before.length > 2) this.replaced.set(text, before)
+    }
+    const after = edit(before)
+    if (after !== undefined) this.#addReference(key, after)
+  }
+
+  #addPages(put: PagePut): void {
+    const error = attempt(() => this.change(put.key, (chunks) => this.#replacePages(put, chunks)))
+    if (!(error instanceof DiskError)) return
+    if (error.code !== 'corrupt') throw error
+    // Only this value is affected. Its remains are replaced too, or a repair could match them with an outdated copy.
+    this.operations.add({ kind: 'put', key: put.key, value: UNREADABLE })
+  }
+
+  #replacePages({ key, pages, encodeHead }: PagePut, chunks: readonly Chunk[]): Chunk[] {
+    if (!isPaged(chunks, this.#options.pageBytes)) throw new DiskError('corrupt', `${describeKey(key)} has no pages`)
+    const rest = chunks.slice(1)
+    for (const [index, page] of pages) rest[index] = page
+    const crc = rest.reduce((sum, page) => (isExtent(page) ? combineCrcs(sum, page) : crc32OfPart(page, sum)), 0)
+    return [encodeHead({ length: sizeOf(rest), crc }), ...rest]
+  }
+
+  /** @param chunks may have extents only of the key's current value, which is a referrer of their segments already */
+  #addReference(key: Uint8Array, chunks: readonly Chunk[]): void {
+    const { extentBytesMin, pageBytes } = this.#options
+    const placed: Chunk[] = []
+    for (const chunk of chunks) {
+      if (isExtent(chunk) || chunk.length < extentBytesMin) {
+        placed.push(chunk)
+        continue
+      }
+      const { segment, offset } = this.#place(key, chunk)
+      if (chunk.length < PAGE_COUNT_MIN * pageBytes || !isDataKey(key))
+        placed.push({ segment, offset, length: chunk.length, crc: crc32OfPart(chunk) })
+      else
+        for (const [page, crc] of crc32OfPages(chunk, pageBytes).entries()) {
+          const start = page * pageBytes
+          placed.push({ segment, offset: offset + start, length: Math.min(pageBytes, chunk.length - start), crc })
+        }
+    }
+    if (placed.length > PAGE_COUNT_MIN) this.#paged.set(keyText(key), placed)
     this.operations.addReference(key, placed)
   }
 
-  #place(key: Uint8Array, bytes: Uint8Array): Extent {
+  #place(key: Uint8Array, bytes: Uint8Array): Position {
     const isLarge = bytes.length >= this.#options.largeValueBytes
     let at = this.#written.find(bytes)
     if (at === undefined || !this.#segments.takesReferences(at.segment)) {
@@ -92,6 +164,7 @@ export class RecordBuilder {
       this.#offset += bytes.length
       if (isLarge && key[0] === KEY_PREFIX.log) this.#written.add(bytes, at)
     }
-    return { segment: at.segment, offset: at.offset, length: bytes.length, crc: crc32OfPart(bytes) }
+    this.#segments.referTo(at.segment)
+    return at
   }
 }

@@ -3,7 +3,7 @@
  * place of the value.
  */
 import { Reader, unlessUndecodable, type Writer } from '../../base/index.ts'
-import { decodeWithChecksum } from '../../core/disk-format/index.ts'
+import { combineCrcs, decodeWithChecksum } from '../../core/disk-format/index.ts'
 import type { Damage, DiskEntry, ValueHead } from '../../ports/index.ts'
 import { attempt, decodeOrCorrupt } from './errors.ts'
 
@@ -27,6 +27,36 @@ export type Chunk = Uint8Array | Extent
 
 export const isExtent = (chunk: Chunk): chunk is Extent => !(chunk instanceof Uint8Array)
 export const sizeOf = (chunks: readonly Chunk[]): number => chunks.reduce((sum, { length }) => sum + length, 0)
+
+/** Joins the extents that follow each other in a file, as the pages of a value do until some are replaced. */
+export function coalesce<Kind extends Chunk>(chunks: readonly Kind[]): ReadonlyArray<Kind | Extent> {
+  if (chunks.length < 2) return chunks
+  const joined: Array<Kind | Extent> = []
+  for (const chunk of chunks) {
+    const last = joined.at(-1)
+    if (
+      last &&
+      isExtent(last) &&
+      isExtent(chunk) &&
+      chunk.segment === last.segment &&
+      chunk.offset === last.offset + last.length
+    ) {
+      const { segment, offset, length, crc } = last
+      joined[joined.length - 1] = { segment, offset, length: length + chunk.length, crc: combineCrcs(crc, chunk) }
+    } else joined.push(chunk)
+  }
+  return joined
+}
+
+/** A value with fewer pages is stored in one piece, because reading or writing all of it costs little more. */
+export const PAGE_COUNT_MIN = 4
+
+/** Whether the chunks are a head and pages, of which only the last may be short. */
+export const isPaged = (chunks: readonly Chunk[], pageBytes: number): boolean =>
+  chunks.length > PAGE_COUNT_MIN &&
+  chunks.every((chunk, at) =>
+    at === 0 ? !isExtent(chunk) : at === chunks.length - 1 ? chunk.length <= pageBytes : chunk.length === pageBytes
+  )
 
 /**
  * The marker byte that identifies a database value as a reference to data in segment files. A reference is laid out as
@@ -82,16 +112,17 @@ function readChunks(reader: Reader): Chunk[] {
  * A large value may be stored with its first bytes (its head) in LevelDB and the rest in a segment file. For such a
  * value, returns the head and the size of the rest. Otherwise undefined.
  */
-function headOf(stored: DiskEntry): ValueHead | undefined {
+function headOf(stored: DiskEntry, pageBytes?: number): ValueHead | undefined {
   if (!isReference(stored.value)) return undefined
   const chunks = attempt(() => decodeChunks(stored)) // `ValueLoader` reports damage when the value is loaded
-  const [head, ...rest] = Array.isArray(chunks) ? chunks : []
-  return head === undefined || isExtent(head) || rest.length === 0 ? undefined : { head, restBytes: sizeOf(rest) }
+  if (!Array.isArray(chunks) || chunks.length < 2 || isExtent(chunks[0]!)) return undefined
+  const head = { head: chunks[0]!, restBytes: sizeOf(chunks) - chunks[0]!.length }
+  return pageBytes !== undefined && isPaged(chunks, pageBytes) ? { ...head, isPaged: true } : head
 }
 
 /** Like `headOf`, for a reader that needs no large values: a smaller one is cheap to load, and is often needed later. */
-export function largeHeadOf(stored: DiskEntry, bytesMin: number): ValueHead | undefined {
-  const head = headOf(stored)
+export function largeHeadOf(stored: DiskEntry, bytesMin: number, pageBytes?: number): ValueHead | undefined {
+  const head = headOf(stored, pageBytes)
   return head !== undefined && head.restBytes >= bytesMin ? head : undefined
 }
 

@@ -16,19 +16,18 @@ import type {
   ValueHead
 } from '../../ports/index.ts'
 import { SegmentCleaner } from './cleaner.ts'
-import { attempt } from './errors.ts'
+import { attempt, UNREADABLE } from './errors.ts'
+import { loadSync } from './loader.ts'
 import { LostValueFinder } from './lost-value-finder.ts'
 import type { SegmentLogOptions } from './options.ts'
-import { PageChecksums } from './page-checksums.ts'
 import type { RangesDone } from './range-reads.ts'
-import { largeHeadOf, isExtent, decodeChunks } from './reference.ts'
+import { largeHeadOf, isExtent, isPaged, decodeChunks } from './reference.ts'
 import type { Extent, Position } from './reference.ts'
 import { loadValue, LogReadView, getStoredValue } from './read-view.ts'
 import { LogWriter } from './writer.ts'
 
 /** The maximum number of ticks (one per second) before logged changes are written to the database in a checkpoint. */
 const CHECKPOINT_TICKS = 5
-const UNREADABLE = new Uint8Array(0)
 
 /**
  * Two positions in the log. All records before `end` are durable, and all records before `checkpoint` have also been
@@ -59,7 +58,7 @@ export class SegmentLog implements Disk {
   readonly #largeValueBytes: number
   readonly #writer: LogWriter
   readonly #cleaner: SegmentCleaner
-  readonly #pages: PageChecksums
+  readonly #pageBytes: number
   #listener: ((found: readonly Damage[]) => void) | undefined
   /** Reports the keys that `findLostValues` has found so far to the damage listener, and continues the search. */
   #reportLost: (() => void) | undefined
@@ -74,7 +73,7 @@ export class SegmentLog implements Disk {
     const { database, files, log, freshSalt } = parts
     this.#parts = parts
     this.#largeValueBytes = options.largeValueBytes
-    this.#pages = new PageChecksums(options.pageBytes)
+    this.#pageBytes = options.pageBytes
     this.batchBytesMax = database.batchBytesMax
     this.#writer = new LogWriter(database, files, options, freshSalt, () => {
       this.#cleaner.onCheckpoint()
@@ -99,22 +98,26 @@ export class SegmentLog implements Disk {
 
   get(key: Uint8Array): Uint8Array | undefined {
     const { files, database } = this.#parts
-    return loadValue(files, key, getStoredValue(this.#writer.memtable, database, key), this.#pages)
+    return loadValue(files, key, getStoredValue(this.#writer.memtable, database, key))
   }
 
   getPart(key: Uint8Array, start: number, end: number): Uint8Array | undefined {
     const { files, database } = this.#parts
     const value = getStoredValue(this.#writer.memtable, database, key)
     const chunks = value && attempt(() => decodeChunks({ key, value }))
-    const [head, rest] = Array.isArray(chunks) && chunks.length === 2 ? chunks : []
-    return head && rest && !isExtent(head) && isExtent(rest) ? this.#pages.read(files, rest, start, end) : undefined
+    const pageBytes = this.#pageBytes
+    if (!Array.isArray(chunks) || !isPaged(chunks, pageBytes)) return undefined
+    const first = Math.floor(start / pageBytes)
+    const pages = loadSync(files, { key, value: value! }, chunks.slice(1 + first, 1 + Math.ceil(end / pageBytes)))
+    return pages.subarray(start - first * pageBytes, end - first * pageBytes)
   }
 
   peek(key: Uint8Array): Uint8Array | ValueHead | undefined {
     const value = getStoredValue(this.#writer.memtable, this.#parts.database, key)
     if (value === undefined) return undefined
     const found =
-      largeHeadOf({ key, value }, this.#largeValueBytes) ?? attempt(() => loadValue(this.#parts.files, key, value))
+      largeHeadOf({ key, value }, this.#largeValueBytes, this.#pageBytes) ??
+      attempt(() => loadValue(this.#parts.files, key, value))
     if (!(found instanceof DiskError)) return found
     // A value whose bytes are lost can still be replaced.
     if (found instanceof DamageError && found.damage.head !== undefined) return found.damage.head
@@ -234,6 +237,7 @@ export class SegmentLog implements Disk {
    */
   tick(isShort: boolean): void {
     if (!this.#writer.isRunning) return
+    this.#writer.proceed()
     if (++this.#tickCount % CHECKPOINT_TICKS === 0 || isShort) this.#writer.checkpoint()
     this.#cleaner.tick(isShort, isShort && this.freeSpace() !== 'ample')
   }

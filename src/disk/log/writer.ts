@@ -2,8 +2,10 @@ import { assert } from '../../base/index.ts'
 import { DiskError, START_AS_NEW_NODE, touches } from '../../ports/index.ts'
 import type { Disk, DiskDone, DiskJob, DiskOperation, SegmentFiles } from '../../ports/index.ts'
 import { putCheckpoint, putLength, readCheckpoint, withReferrers } from './checkpoint-records.ts'
+import { attempt } from './errors.ts'
 import type { SegmentLogOptions } from './options.ts'
 import { Memtable } from './memtable.ts'
+import { getStoredValue } from './read-view.ts'
 import { encodeRecord } from './record.ts'
 import type { LogRecord } from './record.ts'
 import { RecordBuilder, WrittenBufferIndex } from './record-builder.ts'
@@ -41,11 +43,12 @@ export class LogWriter {
    */
   appendedBytes = 0
   readonly #database: Disk
+  readonly #lookups: Pick<Disk, 'get'>
   readonly #files: SegmentFiles
   readonly #options: SegmentLogOptions
   readonly #onCheckpoint: () => void
   readonly #salt: number
-  readonly #written = new WrittenBufferIndex()
+  #written = new WrittenBufferIndex()
   /** Pending jobs in FIFO order. A batch stays here until it is durable. */
   readonly #jobs: Job[] = []
   /**
@@ -88,6 +91,9 @@ export class LogWriter {
   ) {
     this.memtable = new Memtable(options.bulkCountMin)
     this.#database = database
+    this.#lookups = {
+      get: (key) => (database.getUncached === undefined ? database.get(key) : database.getUncached(key))
+    }
     this.#files = files
     this.#options = options
     this.#onCheckpoint = onCheckpoint
@@ -103,7 +109,7 @@ export class LogWriter {
     this.#salt = checkpoint.salt
     this.segments = new SegmentManager(files, checkpoint, options, (error) => {
       if (error !== undefined) this.#fail(error)
-      if (this.#awaitsFile) this.#proceed()
+      if (this.#awaitsFile) this.proceed()
     })
     if (isNew)
       this.#preparations.push((done) => {
@@ -145,7 +151,7 @@ export class LogWriter {
     if (rejection !== undefined) return this.#files.readLater([], () => job.done(rejection))
     assert(this.#jobs.length < JOBS_WAITING_MAX, 'too many writes wait for the disk')
     this.#jobs.push(job)
-    this.#proceed()
+    this.proceed()
   }
 
   /**
@@ -155,10 +161,11 @@ export class LogWriter {
   close(rejection: DiskError, done: DiskDone): void {
     this.#rejection ??= rejection
     this.#whenClosed = done
-    this.#proceed()
+    this.proceed()
   }
 
-  #proceed(): void {
+  /** Does whatever is due. Call it periodically, because a job may wait for the database to be opened again. */
+  proceed(): void {
     if (this.#failure === undefined) {
       if (!this.#isAppending) this.#startJob()
       this.#startClears()
@@ -185,9 +192,13 @@ export class LogWriter {
       return
     this.#awaitsFile = segments.isOverlong
     if (this.#awaitsFile) return segments.prepareNext()
-    const builder = new RecordBuilder(segments, this.#written, this.#options)
-    if (job.kind === 'move') job.build(builder)
-    else for (const operation of job.operations) builder.add(operation)
+    const builder = attempt(() => this.#build(job))
+    if (builder instanceof DiskError) {
+      this.#written = new WrittenBufferIndex() // it may name places in the abandoned record
+      if (builder.code === 'closed' && this.#rejection === undefined) return
+      const done = this.#beginAppend(() => {})
+      return this.#files.readLater([], () => done(builder))
+    }
     const record = encodeRecord(this.#salt, segments.end, builder.extents, builder.operations.finish(), segments.endsAt)
     if (job.kind === 'write') this.appendedBytes += sizeOf(record.parts)
     this.#files.write(
@@ -195,6 +206,7 @@ export class LogWriter {
       record.at.offset,
       record.parts,
       this.#beginAppend(() => {
+        this.memtable.noteReplaced(builder.replaced)
         this.#apply(record)
         segments.prepareNext()
         this.#jobs.shift()
@@ -203,6 +215,17 @@ export class LogWriter {
     )
   }
 
+  /** @throws {DiskError} */
+  #build(job: Exclude<Job, Clear>): RecordBuilder {
+    const builder = new RecordBuilder(this.segments, this.#written, this.#options, this.getStored)
+    if (job.kind === 'move') job.build(builder)
+    else for (const operation of job.operations) builder.add(operation)
+    return builder
+  }
+
+  /** A key's value or reference. Fills no cache, because the cleaner looks up many keys. @throws {DiskError} */
+  readonly getStored = (key: Uint8Array): Uint8Array | undefined => getStoredValue(this.memtable, this.#lookups, key)
+
   /** Marks an append as in progress, which holds back other jobs. Returns the append's completion callback. */
   #beginAppend(succeeded: () => void): DiskDone {
     this.#isAppending = true
@@ -210,7 +233,7 @@ export class LogWriter {
       this.#isAppending = false
       if (error !== undefined) this.#fail(error)
       if (this.#failure === undefined) succeeded()
-      this.#proceed()
+      this.proceed()
     }
   }
 
@@ -244,7 +267,7 @@ export class LogWriter {
         (error) => {
           if (error !== undefined) this.#fail(error)
           else if (this.#clears.delete(clear)) clear.done(undefined)
-          this.#proceed()
+          this.proceed()
         },
         isAwaited
       )
@@ -287,7 +310,7 @@ export class LogWriter {
     this.#writeCheckpoint((error) => {
       if (error === undefined) this.#onCheckpoint()
       else this.#fail(error)
-      this.#proceed()
+      this.proceed()
     })
     if (!this.#isAppending) this.#startJob() // a job may have waited for memtable space
   }

@@ -1,7 +1,7 @@
 import { Prng, toBucket, toLogIndex, toPartitionId } from '../../../src/base/index.ts'
 import { dataKey, logKey, logRange } from '../../../src/core/disk-format/index.ts'
 import { segmentLogOptions } from '../../../src/disk/log/index.ts'
-import { DiskError, MultipartPut } from '../../../src/ports/index.ts'
+import { DiskError, MultipartPut, PagePut } from '../../../src/ports/index.ts'
 import type { DiskOperation } from '../../../src/ports/index.ts'
 import { runLog } from '../../../sim/segment-log/index.ts'
 import { expect, suite } from '../../harness.ts'
@@ -112,6 +112,39 @@ suite('the log in segments', ({ test, beforeEach }) => {
       pass(5, false)
     }
     expect.ok(takenBytes() < 2 * 80 * VALUE_BYTES, `${takenBytes()}`)
+  })
+
+  const PAGE = Buffer.alloc(16 * 1024, 'p')
+  const setPaged = (number: number): boolean =>
+    write(new MultipartPut(keyOf(number), [Buffer.from('head'), Buffer.alloc(4 * PAGE.length, number)]))
+  const putPage = (number: number, ...pages: number[]): PagePut =>
+    new PagePut(keyOf(number), new Map(pages.map((page) => [page, PAGE])), () => Buffer.from('next'))
+
+  test('a put of pages writes no others, and kept pages do not keep their segment from being emptied', () => {
+    for (let number = 0; number < 40; number++) setPaged(number)
+    const { writtenBytes } = log.files.counts
+    for (let round = 0; round < 8; round++) {
+      for (let number = 0; number < 40; number++) write(putPage(number))
+      pass(5, false)
+    }
+    expect.ok(log.files.counts.writtenBytes - writtenBytes < 8 * 40 * 256)
+    for (let number = 0; number < 40; number++) write(putPage(number, 0, 1, 2))
+    pass(60, false)
+    expect.ok(takenBytes() < 1.3 * 40 * 4 * PAGE.length, `${takenBytes()}`)
+    expect.is(text(log.restart().disk.getPart(keyOf(33), 3 * PAGE.length - 1, 3 * PAGE.length + 1)), 'p!')
+  })
+
+  test('a put of pages waits while the database is closed, and leaves no outdated remains of a damaged reference', () => {
+    setPaged(0)
+    setPaged(1)
+    pass(5, false)
+    log.database.failReads(new DiskError('closed', 'reopening'))
+    expect.is(write(putPage(0, 0)), false)
+    log.database.failReads(undefined)
+    pass(1, false)
+    expect.is(text(log.disk.get(keyOf(0))?.subarray(0, 5)), 'nextp')
+    log.database.alter(keyOf(1), Buffer.from(log.database.get(keyOf(1))!).fill(0, 0, 4))
+    expect.equal([write(putPage(1, 0)), log.disk.get(keyOf(1))?.length], [true, 0])
   })
 
   test('the cleaner looks up its keys without filling the cache of the database', () => {
