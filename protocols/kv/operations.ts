@@ -74,7 +74,7 @@ export interface KeyEditor {
   /** Gives the key a value, and a new revision. Without `typeTag` it is a string. */
   put(value: Uint8Array, expiresAtMs: number | undefined, typeTag?: number): void
   delete(): void
-  /** Changes only the key's expiry. This rewrites the stored value, so call `mayRewrite` first. */
+  /** Changes only the key's expiry. This may rewrite the stored value, so call `mayRewrite` first. */
   setExpiry(found: StoredValue, expiresAtMs: number | undefined): void
   /**
    * A transaction may write only a limited number of bytes of existing values again, for example to change their

@@ -1,5 +1,6 @@
 /** An edit copies a page, and a pointer for each page: 2,048 for the largest value. */
 export const PAGE_LENGTH = 4096
+const NO_PAGES: readonly string[] = []
 
 /** Returns the characters from `start` up to `end`, both of which are within the text. */
 export type TextSlicer = (start: number, end: number) => string
@@ -11,40 +12,52 @@ export type TextSlicer = (start: number, end: number) => string
 export class PagedText {
   readonly length: number
   readonly #original: TextSlicer
-  readonly #pages: ReadonlyArray<string | undefined>
+  readonly #pageLength: number
+  #pages: ReadonlyArray<string | undefined> = NO_PAGES
+  #changedBytes = 0
 
-  constructor(length: number, original: TextSlicer, pages: ReadonlyArray<string | undefined> = []) {
+  constructor(length: number, original: TextSlicer, pageLength = PAGE_LENGTH) {
     this.length = length
     this.#original = original
-    this.#pages = pages
+    this.#pageLength = pageLength
+  }
+
+  /** The total length of the pages that are not in the original. */
+  get changedBytes(): number {
+    return this.#changedBytes
   }
 
   /** Like `String.slice`, without negative positions. */
   slice(start: number, end: number): string {
+    const pageLength = this.#pageLength
     end = Math.min(end, this.length)
     let text = ''
-    for (let at = start - (start % PAGE_LENGTH); at < end; at += PAGE_LENGTH) {
-      const page = this.#pages[at / PAGE_LENGTH]
+    for (let at = start - (start % pageLength); at < end; at += pageLength) {
+      const page = this.#pages[at / pageLength]
       if (page === undefined) continue
       if (start < at) text += this.#original(start, at)
       text += page.slice(Math.max(0, start - at), end - at)
-      start = at + PAGE_LENGTH
+      start = at + pageLength
     }
     return start < end ? text + this.#original(start, end) : text
   }
 
   /** Returns the text with `part` at `offset`. It grows if need be, and a gap is filled with zeros. */
   overwrite(offset: number, part: string): PagedText {
+    const pageLength = this.#pageLength
     const end = offset + part.length
-    const start = Math.floor(Math.min(offset, this.length) / PAGE_LENGTH) * PAGE_LENGTH
-    const after = this.slice(end, Math.ceil(end / PAGE_LENGTH) * PAGE_LENGTH)
-    const text = this.slice(start, offset).padEnd(offset - start, '\0') + part + after
-    const length = Math.max(end, this.length)
-    const pages = this.#pages.slice()
-    pages.length = Math.ceil(length / PAGE_LENGTH) // or V8 would turn the sparse array into a hash table
-    for (let at = 0; at < text.length; at += PAGE_LENGTH)
-      pages[(start + at) / PAGE_LENGTH] = text.slice(at, at + PAGE_LENGTH)
-    return new PagedText(length, this.#original, pages)
+    const start = Math.floor(Math.min(offset, this.length) / pageLength) * pageLength
+    const old = this.slice(start, Math.ceil(end / pageLength) * pageLength)
+    const text = old.slice(0, offset - start).padEnd(offset - start, '\0') + part + old.slice(end - start)
+    const edited = new PagedText(Math.max(end, this.length), this.#original, pageLength)
+    const pages = (edited.#pages = this.#pages.slice())
+    pages.length = Math.ceil(edited.length / pageLength) // or V8 would turn the sparse array into a hash table
+    edited.#changedBytes = this.#changedBytes + text.length
+    for (let at = 0, index = start / pageLength; at < text.length; at += pageLength, index++) {
+      edited.#changedBytes -= pages[index]?.length ?? 0
+      pages[index] = text.slice(at, at + pageLength)
+    }
+    return edited
   }
 
   /**
@@ -56,12 +69,23 @@ export class PagedText {
     let [first, end] = [0, this.#pages.length]
     while (end > 0 && this.#pages[end - 1] === before.#pages[end - 1]) end--
     while (first < end && this.#pages[first] === before.#pages[first]) first++
-    return { start: first * PAGE_LENGTH, end: Math.min(this.length, end * PAGE_LENGTH) }
+    return { start: first * this.#pageLength, end: Math.min(this.length, end * this.#pageLength) }
   }
 
-  /** Turns a copy of the original's bytes, in a buffer of this text's length, into this text. */
-  writeChangesTo(bytes: Buffer): void {
-    for (const [index, page] of this.#pages.entries())
-      if (page !== undefined) bytes.write(page, index * PAGE_LENGTH, 'latin1')
+  /** The pages that differ from those of an earlier version, by their index. */
+  pagesSince(before: PagedText): Map<number, Uint8Array> {
+    const pages = new Map<number, Uint8Array>()
+    this.#pages.forEach((page, index) => {
+      if (page !== before.#pages[index]) pages.set(index, Buffer.from(page!, 'latin1'))
+    })
+    return pages
+  }
+
+  /** The whole text, given the bytes of the original or of a version in between. */
+  toBytes(original: Uint8Array): Buffer {
+    const bytes = Buffer.allocUnsafeSlow(this.length)
+    bytes.set(original)
+    this.#pages.forEach((page, index) => bytes.write(page!, index * this.#pageLength, 'latin1'))
+    return bytes
   }
 }

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { closeSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs'
+import { closeSync, globSync, openSync, readFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { Prng } from '../../src/base/index.ts'
 import { open } from '../../src/index.ts'
@@ -9,26 +9,27 @@ import { temporaryDirectory } from '../process/processes.ts'
 
 const value = randomBytes(800_001).toString('hex')
 
-/** Opens a node that has read the value once, and whose cache is too small for it. */
+/** Opens a node that has the value only on its disk. */
 async function withString(use: (db: Database, path: string) => Promise<void>): Promise<void> {
   const path = temporaryDirectory()
   {
     await using db = await open({ path })
     await db.command(['SET', 'k', value])
   }
-  await using db = await open({ path, memory: '256MiB' })
-  await db.command(['GET', 'k'])
+  await using db = await open({ path })
   await use(db, path)
 }
 
 const range = (db: Database, start: number, end: number): Promise<unknown> =>
   db.command(['GETRANGE', 'k', String(start), String(end - 1)])
 
+const segmentsOf = (path: string): string[] => globSync(join(path, 'log', '*.segment'))
+
 function damage(path: string, offset: number): void {
-  for (const name of readdirSync(join(path, 'log')).filter((each) => each.endsWith('.segment'))) {
-    const at = readFileSync(join(path, 'log', name)).lastIndexOf(value.slice(offset, offset + 64))
+  for (const name of segmentsOf(path)) {
+    const at = readFileSync(name).lastIndexOf(value.slice(offset, offset + 64))
     if (at < 0) continue
-    const file = openSync(join(path, 'log', name), 'r+')
+    const file = openSync(name, 'r+')
     writeSync(file, '!', at)
     closeSync(file)
   }
@@ -48,12 +49,49 @@ suite('a part of a large string on the disk', ({ test }) => {
       expect.is(await range(db, 4999, 5003), `${value[4999]}...`)
     }))
 
-  for (const command of ['GETRANGE k 899990 900010', 'SETRANGE k 10 x', 'EXPIRE k 1000'])
-    test(`is read without a damaged rest, but ${command} is rejected`, () =>
+  test('is changed without writing the rest again, and the changes survive a restart', async () => {
+    let [expected, directory] = [value, '']
+    await withString(async (db, path) => {
+      directory = path
+      await db.command(['SETRANGE', 'k', '16383', '..'])
+      await db.command(['APPEND', 'k', '!'.repeat(20_000)])
+      await db.command(['EXPIRE', 'k', '1000'])
+      await db.command(['SETRANGE', 'k', `${value.length + 19_999}`, '?!'])
+      await db.expire('k', 2_000_000)
+      expected = `${value.slice(0, 16_383)}..${value.slice(16_385)}${'!'.repeat(19_999)}?!`
+      expect.equal(await Array.fromAsync(db.list(), (entry) => entry.value === expected), [true])
+    })
+    const copies = segmentsOf(directory).flatMap((file) =>
+      readFileSync(file, 'latin1').split(value.slice(900_000, 900_064)).slice(1)
+    )
+    await using db = await open({ path: directory })
+    expect.equal([copies.length, (await db.command(['GET', 'k'])) === expected], [1, true])
+    expect.ok(Number(await db.command(['TTL', 'k'])) > 1000)
+  })
+
+  // Each would stop the partition if it were logged, because applying it reads the damaged page.
+  for (const [command, offset] of [
+    ['GETRANGE k 899990 900010', 900_000],
+    ['SETRANGE k 900100 x', 900_000],
+    ['BITFIELD k SET u8 #880000 1 SET u8 #930000 1', 900_000],
+    ['APPEND k x', value.length - 9000]
+  ] as const)
+    test(`is read and changed beside a damaged page, but ${command} is rejected, and then every change`, () =>
       withString(async (db, path) => {
-        damage(path, 900_000)
+        damage(path, offset)
         expect.is(await range(db, 10, 20), value.slice(10, 20))
-        expect.match(await db.command(command.split(' ')).then(String, String), /lost|damaged/)
+        expect.is(await db.command(['SETRANGE', 'k', '10', 'x']), value.length)
+        for (const each of [command, 'EXPIRE k 1000', 'GET k'])
+          expect.match(await db.command(each.split(' ')).then(String, String), /lost|damaged/)
         await db.set('k', 'the partition still applies writes')
       }))
+
+  test('is not changed beside a damaged page while a watch needs the whole value', () =>
+    withString(async (db, path) => {
+      damage(path, 900_000)
+      await using watch = db.watch({ prefix: 'k' })
+      await watch.ready
+      expect.match(await db.command(['SETRANGE', 'k', '10', 'x']).then(String, String), /lost|damaged/)
+      await db.set('k', 'the partition still applies writes')
+    }))
 })

@@ -39,6 +39,7 @@ import { twoPhaseMutants } from './two-phase.ts'
 import { twoPhaseStoreMutants } from './two-phase-store.ts'
 import { twoPhaseReadMutants } from './two-phase-reads.ts'
 import { jobQueueMutants } from './job-queue.ts'
+import { pageMutants } from './pages.ts'
 import { pipelineMutants } from './pipelines.ts'
 import { untaggedMutants } from './untagged.ts'
 import { writeBackMutants } from './write-back.ts'
@@ -56,6 +57,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...durabilityMutants,
   ...storageMutants,
   ...writeBackMutants,
+  ...pageMutants,
   ...segmentLogMutants,
   ...sessionMutants,
   ...longPauseMutants,

@@ -78,8 +78,8 @@ export const storageMutants: readonly Mutant[] = [
     about: 'Reads only use the database, not the applied values that are not stored yet.',
     breaks: 'linearizable reads',
     file: 'src/node/partitions/replicas/state-machine/kv-machine.ts',
-    find: 'if (known !== undefined) return this.#unlessExpired(known.value)',
-    replace: 'if (known !== undefined && key.length === 0) return this.#unlessExpired(known.value)',
+    find: 'if (known !== undefined) {',
+    replace: 'if (known !== undefined && key.length === 0) {',
     seedsMax: 20
   },
   {

@@ -3,6 +3,7 @@ import { garbageId, HAS_TREE_RECORDS, storedValue, STRING_TAG, treeRecordBytes }
 import type { Patch, SavedKeyCursor } from '../../../protocols/kv/index.ts'
 import { findInBlocks } from './applied-block.ts'
 import type { AppliedBlock } from './applied-block.ts'
+import { PageOverlay } from './page-overlay.ts'
 import type { PartitionCounters } from './partition-counters.ts'
 import { PatchedString } from './patched-string.ts'
 import { applyPatch, patchedSize } from './patches.ts'
@@ -61,7 +62,10 @@ export function patchValue(
   typeTag = STRING_TAG
 ): StoredValue {
   const isString = before !== undefined && typeTag === STRING_TAG
-  const patched = isString ? PatchedString.of(before, valueBytesOf(before), patch, revision, expiresAtMs) : undefined
+  const patched = isString
+    ? (PageOverlay.of(before, patch, revision, expiresAtMs) ??
+      PatchedString.of(before, valueBytesOf(before), patch, revision, expiresAtMs))
+    : undefined
   return patched ?? storedValue(applyPatch(before, patch), revision, expiresAtMs, typeTag)
 }
 

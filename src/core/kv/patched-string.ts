@@ -1,7 +1,8 @@
 import { keyText, PagedText } from '../../base/index.ts'
 import type { Revision, TextSlicer } from '../../base/index.ts'
-import { OVERWRITE_BYTES, overwriteOffsetAt } from '../../../protocols/kv/index.ts'
+import { OVERWRITE_BYTES } from '../../../protocols/kv/index.ts'
 import type { Patch } from '../../../protocols/kv/index.ts'
+import { keepsPositions, patchText } from './patches.ts'
 import type { StoredValue } from './types.ts'
 
 /** Overwriting a part of a page takes about as long as copying this many bytes. */
@@ -41,13 +42,10 @@ export class PatchedString implements StoredValue {
   ): PatchedString | undefined {
     const { keptStart, keptEnd, bytes: part, overwrites = NO_BYTES } = patch
     if (keptStart + keptEnd < part.length + EDIT_BYTES * (1 + overwrites.length / OVERWRITE_BYTES)) return undefined
-    const isAtEnd = keptEnd === 0 && keptStart <= length && keptStart + part.length >= length
-    if (!isAtEnd && keptStart + part.length + keptEnd !== length) return undefined
+    if (!keepsPositions(length, patch)) return undefined
     const [bytes, edited] = before instanceof PatchedString ? [before.#bytes, before.#text] : [before.value]
     const original = edited ?? new PagedText(length, slicerOfBytes(bytes))
-    let text = part.length === 0 ? original : original.overwrite(keptStart, keyText(part))
-    for (let at = 0; at < overwrites.length; at += OVERWRITE_BYTES)
-      text = text.overwrite(overwriteOffsetAt(overwrites, at), String.fromCharCode(overwrites[at + 2]!))
+    const text = patchText(original, patch)
     return new PatchedString(bytes, text === original ? edited : text, revision, expiresAtMs)
   }
 
@@ -59,12 +57,10 @@ export class PatchedString implements StoredValue {
 
   get value(): Uint8Array {
     if (this.#text === undefined) return this.#bytes
-    const bytes = Buffer.allocUnsafeSlow(this.sizeBytes)
-    bytes.set(this.#bytes)
-    this.#text.writeChangesTo(bytes)
+    this.#bytes = this.#text.toBytes(this.#bytes)
     this.#text = undefined
     this.isCopied = true
-    return (this.#bytes = bytes)
+    return this.#bytes
   }
 }
 

@@ -1,5 +1,6 @@
 /** Applies a `Patch`: a logged partial update of a record, made by Redis commands. */
-import { DecodeError } from '../../base/index.ts'
+import { DecodeError, keyText } from '../../base/index.ts'
+import type { PagedText } from '../../base/index.ts'
 import { OVERWRITE_BYTES, overwriteOffsetAt } from '../../../protocols/kv/index.ts'
 import type { Patch } from '../../../protocols/kv/index.ts'
 import type { StoredValue } from './types.ts'
@@ -37,6 +38,21 @@ export function patchInPlace(buffer: Uint8Array, beforeBytes: number, patch: Pat
   const to = patch.keptStart + patch.bytes.length
   if (from !== to) buffer.copyWithin(to, from, beforeBytes)
   writeNewBytes(buffer, patch)
+}
+
+/** Whether a patch only overwrites and appends to a record of `length` bytes, and keeps some of them. */
+export function keepsPositions(length: number, { keptStart, keptEnd, bytes }: Patch): boolean {
+  if (keptEnd > 0) return keptStart + bytes.length + keptEnd === length
+  return keptStart > 0 && keptStart <= length && keptStart + bytes.length >= length
+}
+
+/** Applies a patch that `keepsPositions`. */
+export function patchText(before: PagedText, { keptStart, bytes, overwrites }: Patch): PagedText {
+  let text = bytes.length === 0 ? before : before.overwrite(keptStart, keyText(bytes))
+  if (overwrites === undefined) return text
+  for (let at = 0; at < overwrites.length; at += OVERWRITE_BYTES)
+    text = text.overwrite(overwriteOffsetAt(overwrites, at), String.fromCharCode(overwrites[at + 2]!))
+  return text
 }
 
 function writeNewBytes(record: Uint8Array, { keptStart, bytes, overwrites }: Patch): void {

@@ -181,6 +181,7 @@ export class TransactionEvaluation {
       if (
         stored !== undefined &&
         stored.typeTag === undefined &&
+        !(stored instanceof UnloadedValue) &&
         this.#totals.touchedBytes > TRANSACTION_SIZE_BYTES_MAX
       )
         stored = new UnloadedValue(stored, valueBytesOf(stored), () => read(bucket, place.record, place.text))

@@ -1,5 +1,5 @@
 import { DecodeError } from '../../base/index.ts'
-import type { Revision } from '../../base/index.ts'
+import type { Revision, TextSlicer } from '../../base/index.ts'
 import type { StoredValue } from './types.ts'
 
 /**
@@ -11,17 +11,21 @@ export class UnloadedValue implements StoredValue {
   declare readonly expiresAtMs?: number
   declare readonly typeTag?: number
   readonly sizeBytes: number
+  /** Reads only a part, and throws what `value` would. Given for a string that the disk stores in pages. */
+  readonly slice: TextSlicer | undefined
   readonly #read: () => StoredValue | undefined
 
   constructor(
     { revision, expiresAtMs, typeTag }: Omit<StoredValue, 'value'>,
     sizeBytes: number,
-    read: () => StoredValue | undefined
+    read: () => StoredValue | undefined,
+    slice?: TextSlicer
   ) {
     this.revision = revision
     if (expiresAtMs !== undefined) this.expiresAtMs = expiresAtMs
     if (typeTag !== undefined) this.typeTag = typeTag
     this.sizeBytes = sizeBytes
+    this.slice = slice
     this.#read = read
   }
 
@@ -36,3 +40,7 @@ export class UnloadedValue implements StoredValue {
     return stored.value
   }
 }
+
+/** Whether parts of the value can be read and changed on the disk. */
+export const isPaged = (stored: StoredValue | undefined): stored is UnloadedValue & { readonly slice: TextSlicer } =>
+  stored instanceof UnloadedValue && stored.slice !== undefined

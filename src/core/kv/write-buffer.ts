@@ -3,6 +3,7 @@ import { findInBlocks, type AppliedBlock } from './applied-block.ts'
 import { valueBytesOf } from './entry-write-set.ts'
 import { FilteredMap } from './filtered-map.ts'
 import { KeyBloomFilter } from './key-bloom-filter.ts'
+import { PageOverlay } from './page-overlay.ts'
 import { PatchedString } from './patched-string.ts'
 import { isExpiryText, isValueRecord, isValueText, recordText } from './record-keys.ts'
 import { SizeCache } from './size-cache.ts'
@@ -124,7 +125,9 @@ export class WriteBuffer {
     const { text, value } = given
     const valueBytes = value && valueBytesOf(value)
     const isShared = value instanceof PatchedString && !value.isCopied && this.patchableSizeOf(text) !== undefined
-    if (!isShared) this.#writtenBytes += valueBytes ?? 0
+    if (value instanceof PageOverlay)
+      this.#writtenBytes += value.heldBytes - (this.#writes.get(text)?.overlay?.heldBytes ?? 0)
+    else if (!isShared) this.#writtenBytes += valueBytes ?? 0
     for (const observer of this.#observers) observer.onWrite(given)
     const isPlain = value?.expiresAtMs === undefined && value?.typeTag === undefined
     if (isValueText(text)) this.#sizes.put(text, isPlain ? valueBytes : undefined)
@@ -237,6 +240,11 @@ export class WriteBuffer {
     return this.#writes.get(text) ?? this.#inBlocks(bucket, key) ?? this.#cache.get(text)
   }
 
+  /** A value that the database has, or had before the record's buffered writes. */
+  cached(text: string): StoredValue | undefined {
+    return this.#cache.get(text)?.value
+  }
+
   #inBlocks(bucket: Bucket, key: Uint8Array): CachedValue | undefined {
     return this.#blocks.size === 0 ? undefined : findInBlocks(this.blocksOf(bucket), bucket, key)
   }
@@ -282,7 +290,7 @@ export class WriteBuffer {
   }
 
   /** The record's buffered write, if any. A later write of the same record may mutate the returned object. */
-  unflushedWrite(text: string): Pick<UnflushedWrite, 'valueBytes' | 'copyText' | 'isFrozen'> | undefined {
+  unflushedWrite(text: string): Pick<UnflushedWrite, 'valueBytes' | 'copyText' | 'isFrozen' | 'overlay'> | undefined {
     return this.#writes.get(text)
   }
 
@@ -311,7 +319,7 @@ export class WriteBuffer {
 
   /**
    * Caches a value that was read from the database, or undefined for a missing key. The key must not have a newer
-   * write.
+   * write, other than a `PageOverlay`.
    * @param admitsLarge see `ValueCache.put`
    */
   cacheRead(key: Uint8Array, value: StoredValue | undefined, text = keyText(key), admitsLarge = false): void {
@@ -356,7 +364,11 @@ export class WriteBuffer {
       const write = writes[this.#releasedCount++]!
       if (!write.isCurrent) continue
       this.#remove(write)
-      if (!isExpiryText(write.text)) this.#cache.put(write.text, write.value)
+      const { text, overlay } = write
+      if (overlay !== undefined) {
+        const below = this.cached(text)
+        if (below !== undefined) this.#cache.put(text, overlay.over(below.value))
+      } else if (!isExpiryText(text)) this.#cache.put(text, write.value)
     }
     if (this.#releasedCount === writes.length) this.#releasing = undefined
   }

@@ -39,6 +39,7 @@ export {
 export {
   rangeAfter,
   recordOf,
+  withOverlay,
   type BucketRead,
   type BucketRecord,
   type BucketResult,

@@ -31,3 +31,22 @@ suite('a record without a head', ({ test }) => {
     })
   }
 })
+
+suite('a value with a damaged page', ({ test }) => {
+  const pages = (...fills: number[]): Buffer => Buffer.concat(fills.map((fill) => Buffer.alloc(16 * 1024, fill)))
+  const encode = (revision: number, value: Buffer): Buffer =>
+    encodeValueRecord(key, storedValue(value, revision as Revision, undefined, 0))
+  const record = encode(7, pages(1, 2, 3))
+  const [head, rest] = splitValueRecord(key, record)
+  const remains = extractRemains({ key, reason: 'damaged', head: { head: head!, restBytes: rest!.length } })
+  const intact = new Map([
+    [0, pages(1)],
+    [32 * 1024, pages(3)]
+  ])
+
+  test('takes that page from a copy of any revision and length that has the same one', () => {
+    expect.equal(restoreRecord(key, remains, [encode(5, pages(0, 2))], intact), record)
+    expect.equal(restoreRecord(key, remains, [encode(9, pages(1, 2, 4, 5))], intact), record)
+    expect.is(restoreRecord(key, remains, [encode(5, pages(1, 0, 3))], intact), undefined)
+  })
+})

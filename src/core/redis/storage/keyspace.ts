@@ -280,9 +280,12 @@ export class Keyspace {
 
   /** `changeString` for a value that was made from `contentOf(key)` by overwrites, each after a `checkString`. */
   changeContent(key: ByteString, content: RecordContent): void {
-    const expiresAtMs = this.find(key)?.expiresAtMs
-    if (this.#isPast(key, expiresAtMs)) this.delete(key)
-    else this.#replace(key, { type: 'string', revision: this.#revision, expiresAtMs, content }, 0)
+    const previous = this.find(key)
+    const expiresAtMs = previous?.expiresAtMs
+    if (this.#isPast(key, expiresAtMs)) return void this.delete(key)
+    const base = this.#keys.beforeProgram.get(key) ?? this.#keys.beforeStep.get(key) ?? previous
+    if (previous !== undefined) content.readPatchedRange(base!.content, previous.content)
+    this.#replace(key, { type: 'string', revision: this.#revision, expiresAtMs, content }, 0)
   }
 
   /**
@@ -338,7 +341,7 @@ export class Keyspace {
   writeExpiry(key: ByteString, expiresAtMs: number | undefined): void {
     const entry = this.find(key)!
     if (entry.expiresAtMs === expiresAtMs) return
-    entry.content.slice(this.work, 0, 0) // replicas write the value again, so it must be readable
+    entry.content.slice(this.work, 0, 0) // unless it is in pages, replicas write the value again, so it must be readable
     this.#keys.set(key, { type: entry.type, revision: entry.revision, expiresAtMs, content: entry.content })
   }
 

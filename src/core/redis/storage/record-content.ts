@@ -128,6 +128,23 @@ export class RecordContent {
     return content
   }
 
+  /**
+   * Reads what `patchFrom(base)` and the replicas will need of a stored record, while a failure can still be undone.
+   * @param previous the last version in between for which this was done, or `base`
+   * @throws what `text` throws
+   */
+  readPatchedRange(base: RecordContent, previous: RecordContent): void {
+    const range = this.#changedSince(base)
+    if (range === undefined) return
+    const start = Math.max(0, Math.min(range.start, base.length - 1)) // an append also changes the last page on the disk
+    const read = previous === base ? undefined : previous.#changedSince(base)
+    if (read === undefined || read.start === read.end) base.#paged!.slice(start, range.end)
+    else {
+      base.#paged!.slice(start, read.start)
+      base.#paged!.slice(read.end, range.end)
+    }
+  }
+
   /** An upper bound on the bytes that `patchFrom` logs. */
   patchBytesMax(before: RecordContent | undefined): number {
     const { start, end } = this.#changedSince(before) ?? { start: 0, end: before === this ? 0 : this.length }
@@ -140,7 +157,7 @@ export class RecordContent {
 
   /**
    * Computes the patch that turns `before` into this content, which must be newly written. Never reads from the disk:
-   * it compares only with bytes that are already loaded. The patch may have `Patch.overwrites` only if this content was
+   * it compares only with bytes that are already loaded (`readPatchedRange`). The patch may have `Patch.overwrites` only if this content was
    * made by `ofRoot` or `overwrite`, or by `ofNode` from a branch, or after `allowOverwrites`.
    */
   patchFrom(before: RecordContent | undefined): Patch {
@@ -181,8 +198,9 @@ export class RecordContent {
     const outside = this.length - text.length
     if (outside + shorter >= KEPT_BYTES_MIN) {
       const from = longest(shorter, (low, high) => old.slice(low, high) === text.slice(low, high))
+      // Replicas would have to read and move the whole rest of a paged record that grows before its end.
       const suffix = longest(
-        shorter - from,
+        start > 0 && old.length !== text.length ? 0 : shorter - from,
         (low, high) =>
           old.slice(old.length - high, old.length - low) === text.slice(text.length - high, text.length - low)
       )

@@ -19,11 +19,8 @@ export interface SourceRecord {
 export interface UnloadedRecord {
   /** Reads the whole record, without turning it into text. */
   readonly load: () => TextSlicer
-  /**
-   * Reads only a part, or returns undefined if that takes a `load`. Not for programs that write: replicas read the
-   * whole record to apply a change, so the master must know that all of it is intact.
-   */
-  readonly readPart: ((start: number, end: number) => ByteString | undefined) | undefined
+  /** Reads only a part. Given only if the replicas need no more than the changed pages to apply a change. */
+  readonly readPart: TextSlicer | undefined
 }
 
 export type TreeRecord = Pick<SourceRecord, 'sizeBytes' | 'isLost' | 'read'>

@@ -1,14 +1,16 @@
 import type { TextSlicer } from '../../../base/index.ts'
+import { VALUE_PAGE_BYTES } from '../../disk-format/index.ts'
 import { COST } from '../work-meter.ts'
 import type { WorkMeter } from '../work-meter.ts'
 import type { UnloadedRecord } from './source.ts'
 
-/** Reading a part from the disk takes at least as long as loading this many bytes of a whole record. */
-const PART_BYTES_MIN = 16 * 1024
-/** Once its parts have cost this share of a record, it is loaded. So one that is in demand gets into the cache. */
+/** Once its pages have been read up to this share, a record is loaded. So one that is in demand gets into the cache. */
 const PARTS_SHARE_MAX = 1 / 4
 
-/** Slices a large record of `length` bytes that is on the disk. @throws what loading it throws, and {LimitError} */
+/**
+ * Slices a large record of `length` bytes that is on the disk. A part that was read once is not read again, so it
+ * cannot fail later. @throws what loading the record throws, and {LimitError}
+ */
 export function openUnloaded({ load, readPart }: UnloadedRecord, length: number, work: WorkMeter): TextSlicer {
   const loadAll = (): TextSlicer => {
     work.spend(COST.byte * length)
@@ -16,11 +18,18 @@ export function openUnloaded({ load, readPart }: UnloadedRecord, length: number,
   }
   if (readPart === undefined) return loadAll()
   let loaded: TextSlicer | undefined
-  let leftBytes = PARTS_SHARE_MAX * length
+  const pages = new Map<number, string>()
   return (start, end) => {
-    leftBytes -= Math.max(PART_BYTES_MIN, end - start)
-    const part = loaded === undefined && leftBytes >= 0 ? readPart(start, end) : undefined
-    if (part !== undefined) work.spend(2 * COST.read)
-    return part ?? (loaded ??= loadAll())(start, end)
+    const from = start - (start % VALUE_PAGE_BYTES)
+    let text = ''
+    for (let at = from; loaded === undefined && at < end; at += VALUE_PAGE_BYTES) {
+      if (!pages.has(at) && pages.size * VALUE_PAGE_BYTES + end - at > PARTS_SHARE_MAX * length) loaded = loadAll()
+      else
+        text += pages.getOrInsertComputed(at, () => {
+          work.spend(2 * COST.read)
+          return readPart(at, Math.min(length, at + VALUE_PAGE_BYTES))
+        })
+    }
+    return loaded === undefined ? text.slice(start - from, end - from) : loaded(start, end)
   }
 }

@@ -6,12 +6,13 @@ import {
   decodeValueRecord,
   encodeHole,
   encodeValueRecord,
-  isHole
+  isHole,
+  VALUE_PAGE_BYTES
 } from '../../../core/disk-format/index.ts'
 import type { RecordHeader } from '../../../core/disk-format/index.ts'
-import { recordText } from '../../../core/kv/index.ts'
+import { PageOverlay, recordText } from '../../../core/kv/index.ts'
 import { storedValue } from '../../../../protocols/kv/index.ts'
-import { DamageError, DiskError } from '../../../ports/index.ts'
+import { DamageError, DiskError, isReadError } from '../../../ports/index.ts'
 import type { Damage } from '../../../ports/index.ts'
 import type { RepairContext } from '../context.ts'
 import type { RecordName } from '../../partitions/index.ts'
@@ -112,7 +113,31 @@ export function copyInMemory(
   const known = writeBuffer.get(bucket, key, recordText(bucket, key))
   if (known === undefined) return undefined
   if (known.value === undefined) return { kind: 'absent' }
-  return { kind: 'record', record: encodeValueRecord(doubleBuffer.dataKey(bucket, key), known.value) }
+  try {
+    const value = known.value instanceof PageOverlay ? known.value.load() : known.value
+    return { kind: 'record', record: encodeValueRecord(doubleBuffer.dataKey(bucket, key), value) }
+  } catch (error) {
+    if (!isReadError(error)) throw error
+    return { kind: 'failed', reason: error.message, isTransient: true } // until the changed pages are stored
+  }
+}
+
+/** The pages of a damaged value that are still intact. Empty unless the disk has it in pages. */
+export function readIntactPages(
+  { disk }: RepairContext,
+  storageKey: Uint8Array,
+  { head, hole }: Remains
+): Map<number, Uint8Array> {
+  const pages = new Map<number, Uint8Array>()
+  for (let at = 0; head !== undefined && hole === undefined && at < head.sizeBytes; at += VALUE_PAGE_BYTES)
+    try {
+      const page = disk.getPart?.(storageKey, at, Math.min(head.sizeBytes, at + VALUE_PAGE_BYTES))
+      if (page === undefined) break
+      pages.set(at, page)
+    } catch (error) {
+      if (!isReadError(error)) throw error
+    }
+  return pages
 }
 
 /** A record begins with its checksum. In a reference to a value in the log, that checksum is at offset 7. */
@@ -130,24 +155,25 @@ function hasChecksumOf(storageKey: Uint8Array, bytes: Uint8Array, copy: Uint8Arr
 /**
  * Restores a damaged record from the first of `copies` (other members' versions) that matches the damaged record's
  * checksum. The copies may be of any age, or invalid. Undefined if none matches.
+ * @param intact the record's own intact pages by their offset. With them, a copy of another revision may supply the rest
  */
 export function restoreRecord(
   storageKey: Uint8Array,
   { head, bytes }: Remains,
-  copies: ReadonlyArray<Uint8Array | undefined>
+  copies: ReadonlyArray<Uint8Array | undefined>,
+  intact: ReadonlyMap<number, Uint8Array> = new Map()
 ): Uint8Array | undefined {
   for (const copy of copies) {
     const stored = copy && unlessUndecodable(() => decodeValueRecord(storageKey, copy))
     if (copy === undefined || stored === undefined) continue
     if (head === undefined) {
       if (bytes !== undefined && hasChecksumOf(storageKey, bytes, copy)) return Buffer.from(copy)
-    } else if (stored.revision === head.revision) {
+    } else if (stored.revision === head.revision || intact.size > 0) {
+      const value = Buffer.concat([stored.value], head.sizeBytes)
+      for (const [at, page] of intact) value.set(page, at)
       // Re-encode the copy with the expiry from the local record's header. The copy may have another expiry, because
       // changing the expiry does not change the revision.
-      const record = encodeValueRecord(
-        storageKey,
-        storedValue(stored.value, head.revision, head.expiresAtMs, head.typeTag)
-      )
+      const record = encodeValueRecord(storageKey, storedValue(value, head.revision, head.expiresAtMs, head.typeTag))
       if (storedChecksum(record) === head.checksum) return record
     }
   }

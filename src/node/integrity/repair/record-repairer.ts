@@ -23,6 +23,7 @@ import {
   holeFor,
   isIntactRecord,
   readCopy,
+  readIntactPages,
   extractRemains,
   restoreRecord
 } from './record-copies.ts'
@@ -169,6 +170,10 @@ export class RecordRepairer implements RecordRepairs {
     return this.#jobs.size > 0
   }
 
+  isDamaged(text: string): boolean {
+    return this.#jobs.has(text) || this.#lost.get(text) !== undefined
+  }
+
   reportDamage(bucket: Bucket, key: Uint8Array, reason: string, finder: DamageSource): void {
     const text = recordText(bucket, key)
     this.#node.writeBuffer.forgetSize(text) // the record may become a hole (`#refreshDamage`), first on another member
@@ -310,6 +315,8 @@ export class RecordRepairer implements RecordRepairs {
     const node = this.#node
     const onDisk = readCopy(node, job)
     if (onDisk.kind === 'failed') return this.#abort(job, onDisk.reason)
+    if (onDisk.kind === 'damaged' && node.writeBuffer.unflushedWrite(job.text)?.overlay !== undefined)
+      return this.#storeFirst(job, nowMs)
     const isKnown = job.damage !== undefined
     this.#refreshDamage(job, onDisk.kind === 'damaged' ? onDisk.remains : undefined)
     const { damage } = job
@@ -322,9 +329,21 @@ export class RecordRepairer implements RecordRepairs {
     }
     const own = [copyInMemory(node, job), onDisk].map((copy) => (copy?.kind === 'record' ? copy.record : undefined))
     if (this.#take(job, own)) return false
-    if (isLost && nowMs < lost.atMs + LOST_FRESH_MS) this.#notifyLost(job, lost.ids, lost.hole)
+    if (damage === undefined && job.waiters.length === 0) this.#jobs.delete(job.text)
+    else if (isLost && nowMs < lost.atMs + LOST_FRESH_MS) this.#notifyLost(job, lost.ids, lost.hole)
     else if (job.key.length > RECORD_KEY_SIZE_BYTES_MAX) return this.#abort(job, job.reason)
     else return true
+    return false
+  }
+
+  /** Buffered pages replace only a part of the damaged record, which can be repaired once it has them. */
+  #storeFirst(job: Job, nowMs: number): false {
+    job.damage = job.attempt = undefined
+    job.retry.recordFailure(nowMs)
+    holderOf(this.#node, job.bucket)?.writer.store()
+    this.#node.commit.afterUrgentFlush(() => {
+      if (job.waiters.length > 0) this.#expedite(job)
+    })
     return false
   }
 
@@ -451,7 +470,8 @@ export class RecordRepairer implements RecordRepairs {
     if (job.stage !== 'requesting' || this.#jobs.get(job.text) !== job) return
     const damage = this.#confirmDamage(job)
     const { record, older, isAbsent } = response
-    if (this.#take(job, [record, older])) return
+    // A write may have replaced only some pages of the record, so the job stays until it has been read again.
+    if (this.#take(job, [record, older]) || (damage === undefined && job.waiters.length === 0)) return
     const storageKey = this.#storageKey(job)
     const meaning: ResponseClass =
       damage === undefined ? 'none' : classifyResponse(storageKey, member, response, damage)
@@ -481,20 +501,19 @@ export class RecordRepairer implements RecordRepairs {
 
   /**
    * Restores a damaged record from one of the `copies` that other members have sent, if one matches what is left of it.
-   * @returns whether the repair needs no further copies
+   * @returns whether one has matched
    */
   #take(job: Job, copies: ReadonlyArray<Uint8Array | undefined>): boolean {
     const storageKey = this.#storageKey(job)
-    const present = job.damage && restoreRecord(storageKey, job.damage.remains, copies)
+    const own = copies.some((copy) => copy !== undefined) ? job.damage?.remains : undefined
+    const present = own && restoreRecord(storageKey, own, copies, readIntactPages(this.#node, storageKey, own))
     this.#notifyWaiters(job, ({ remains }) => {
       if (remains === undefined) return job.damage === undefined ? OVERWRITTEN : undefined
       const record = remains.id === job.damage?.remains.id ? undefined : restoreRecord(storageKey, remains, copies)
       return record && { kind: 'record', record }
     })
     if (present !== undefined) this.#write(job, present)
-    else if (job.damage === undefined && job.waiters.length === 0) this.#jobs.delete(job.text)
-    else return false
-    return true
+    return present !== undefined
   }
 
   /** Decides how the repair continues, once all queried members have responded and none had a good copy. */

@@ -8,6 +8,7 @@ import {
   decodeValueRecord
 } from '../../../core/disk-format/index.ts'
 import { STRING_TAG, storedValue } from '../../../../protocols/kv/index.ts'
+import { PageOverlay } from '../../../core/kv/index.ts'
 import type { StoredValue, WriteBuffer } from '../../../core/kv/index.ts'
 import type {
   Completion,
@@ -265,9 +266,12 @@ function mergeUnflushed(
       const order = write === undefined ? -1 : direction * Buffer.compare(key, write.key)
       if (order <= 0) entryAt++
       if (order < 0) next = recordOf(key, entry, read.givesDamage === true)
-    }
+      else if (order === 0 && write!.stored instanceof PageOverlay)
+        next = withOverlay(recordOf(key, entry, read.givesDamage === true), write!.stored)
+      if (order >= 0) writeAt++
+    } else writeAt++
     if (next === undefined) return { records, rest: undefined, last }
-    if (next === write) writeAt++
+    if (next.stored instanceof PageOverlay) throw new DecodeError('a record is missing below its changed pages')
     last = next.key
     if (next.stored === undefined) continue
     records.push(next as BucketRecord)
@@ -301,6 +305,20 @@ export function recordOf(key: Uint8Array, entry: RangeEntry, givesDamage: boolea
     return hole === undefined
       ? { key, stored: NO_HEAD, damage: found }
       : { key, stored: hole, damage: found, isHole: true }
+  }
+}
+
+/**
+ * The record that results from buffered pages over one that was read. If that is damaged, nothing of it is passed on:
+ * a copy that another replica has of it would be outdated.
+ */
+export function withOverlay({ key, stored, valueBytes, damage }: BucketRecord, overlay: PageOverlay): BucketRecord {
+  if (damage !== undefined) return { key, stored: NO_HEAD, damage: { key: damage.key, reason: damage.reason } }
+  if (valueBytes === undefined) return { key, stored: overlay.over(stored.value) }
+  return {
+    key,
+    stored: storedValue(NO_HEAD.value, overlay.revision, overlay.expiresAtMs, STRING_TAG),
+    valueBytes: overlay.sizeBytes
   }
 }
 

@@ -71,6 +71,8 @@ export interface RecordRepairs {
    * state; a reader of a point-in-time view uses `fetch` instead.
    */
   repair(record: RecordName, reason: string, source: DamageSource, done: (outcome: RepairOutcome) => void): void
+  /** Whether a record is being repaired, or is known to be lost. @param text its `recordText` */
+  isDamaged(text: string): boolean
   /** Whether any record is being repaired. */
   readonly isBusy: boolean
   /** The buckets in the range with damage that is neither repaired nor known to be lost, in ascending order. */

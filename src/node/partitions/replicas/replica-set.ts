@@ -144,6 +144,7 @@ export class ReplicaSet implements ReplicaOwner, ReplicaRegistry {
       filters,
       results: owner,
       trackedBytesMax: () => tuning.trackedChangesBytesMax / Math.max(1, this.#replicas.length - 1),
+      isDamaged: (text) => events.repairs().isDamaged(text),
       neighbours: this.splitAndMerge
     }
   }

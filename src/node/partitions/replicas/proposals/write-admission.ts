@@ -1,6 +1,7 @@
 import type { Bucket } from '../../../../base/index.ts'
 import {
   IDEMPOTENCY_BYTES_MAX,
+  isPaged,
   isWriteLocked,
   limitFactorOf,
   locateKey,
@@ -332,7 +333,8 @@ export class WriteAdmission {
       if (!machine.owns(bucket) || stored.readBytes >= UNAPPLIED_READ_BYTES_MAX) return
       const { record, text } = locateKey(machine.counts, bucket, database, key)
       const found = machine.peekRecord(bucket, record, text)
-      const bytes = isFreeIfDirty && machine.unflushedWrite(text)?.isFrozen === false ? 0 : valueBytesOf(found)
+      const isFree = isFreeIfDirty && (isPaged(found) || machine.unflushedWrite(text)?.isFrozen === false)
+      const bytes = isFree ? 0 : valueBytesOf(found)
       if ((found?.expiresAtMs ?? 0) > machine.counts.timeMs) stored.mayHaveExpired = true
       stored.readBytes += bytes
       if (isKept) stored.keptBytes += bytes

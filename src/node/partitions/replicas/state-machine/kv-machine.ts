@@ -1,14 +1,26 @@
 import { emptySlice, hasBucket, toLogIndex, toRevision } from '../../../../base/index.ts'
-import type { Bucket, Epoch, LogIndex, PartitionId, PeerId, Revision, Slice } from '../../../../base/index.ts'
+import type {
+  Bucket,
+  Epoch,
+  LogIndex,
+  PartitionId,
+  PeerId,
+  Revision,
+  Slice,
+  TextSlicer
+} from '../../../../base/index.ts'
 import {
   ChangeTracker,
   decodeSession,
   encodeSession,
   hasExpired,
   isBackupLock,
+  isPaged,
   KvState,
   locateKey,
   markOf,
+  PageOverlay,
+  PatchedString,
   RECORD_OVERHEAD_BYTES,
   recordKeyOf,
   recordText,
@@ -32,6 +44,7 @@ import {
   encodeReplicaState,
   replicaStateKey,
   sessionKey,
+  VALUE_PAGE_BYTES,
   verifiedPayload,
   withChecksum
 } from '../../../../core/disk-format/index.ts'
@@ -68,6 +81,9 @@ import { DIRTY_OVERHEAD_BYTES, encodeBlock, WriteBack } from './write-back.ts'
 import { isReadError } from '../../../../ports/index.ts'
 import type { DiskOperation, DiskReader } from '../../../../ports/index.ts'
 
+/** What has to be readable for an operation, by its use of the value that it finds. */
+const NEEDED = { ignored: 'head', rewritten: 'expiry', read: 'bytes', returned: 'bytes' } as const
+
 export interface ResultListener {
   /** Called with the result of every applied command, whichever node the command came from. */
   applied(partition: PartitionId, result: AppliedCommand): void
@@ -89,6 +105,8 @@ export interface KvMachineParts extends SliceParts {
   readonly results: ResultListener
   /** One replica's share of the memory for tracking changes. */
   readonly trackedBytesMax: () => number
+  /** See `RecordRepairs.isDamaged`. */
+  readonly isDamaged: (text: string) => boolean
 }
 
 /**
@@ -108,8 +126,9 @@ export class KvMachine implements KvMachineCore {
   readonly #read = (bucket: Bucket, key: Uint8Array, text: string): StoredValue | undefined => {
     if (this.#parts.writeBuffer.lacks(bucket, key, text)) return undefined
     const known = this.#parts.writeBuffer.get(bucket, key, text)
-    if (known !== undefined) return known.value
-    return this.#parts.filters.lacks(bucket, text) ? undefined : this.#load(bucket, key, text, peekStored)
+    if (known !== undefined) return this.#preferPaged(bucket, key, text, known.value)
+    const stored = this.#parts.filters.lacks(bucket, text) ? undefined : this.#load(bucket, key, text, peekStored)
+    return isPaged(stored) ? this.#throughCache(bucket, key, text, stored) : stored
   }
 
   readonly #readIfIntact = (bucket: Bucket, key: Uint8Array, text: string): StoredValue | undefined => {
@@ -244,7 +263,10 @@ export class KvMachine implements KvMachineCore {
   read(bucket: Bucket, key: Uint8Array, database = 0): StoredValue | undefined {
     const { record, text } = locateKey(this.counts, bucket, database, key)
     const known = this.#parts.writeBuffer.get(bucket, record, text)
-    if (known !== undefined) return this.#unlessExpired(known.value)
+    if (known !== undefined) {
+      const found = this.#unlessExpired(known.value)
+      return found instanceof PageOverlay ? found.load() : found
+    }
     if (this.#parts.filters.lacks(bucket, text)) return undefined
     let stored = this.#load(bucket, record, text, readOrPeekStored)
     if (stored instanceof UnloadedValue) stored = this.#unlessExpired(stored) && readStored(this.#parts, bucket, record)
@@ -290,8 +312,7 @@ export class KvMachine implements KvMachineCore {
     if (known !== undefined) return known.value
     if (this.#parts.filters.lacks(bucket, text)) return undefined
     const stored = this.#load(bucket, record, text, read)
-    if (stored instanceof UnloadedValue)
-      return new UnloadedValue(stored, stored.sizeBytes, () => this.#readRecord(bucket, record, text, readStored))
+    if (stored instanceof UnloadedValue) return this.#throughCache(bucket, record, text, stored)
     this.#parts.writeBuffer.cacheRead(record, stored, text, true)
     return stored
   }
@@ -304,9 +325,44 @@ export class KvMachine implements KvMachineCore {
     return this.#readRecord(bucket, record, text, peekStored)
   }
 
-  /** A part of a value that `peekRecord` has left on the disk. See `Disk.getPart`. */
-  readPart(bucket: Bucket, record: Uint8Array, start: number, end: number): Uint8Array | undefined {
-    return this.#parts.disk.getPart?.(this.#parts.doubleBuffer.dataKey(bucket, record), start, end)
+  /** Makes a value on the disk use the cache, and fill it when all its bytes are read. */
+  #throughCache(bucket: Bucket, record: Uint8Array, text: string, stored: UnloadedValue): UnloadedValue {
+    const { writeBuffer } = this.#parts
+    const load = (): StoredValue | undefined => {
+      const known = writeBuffer.get(bucket, record, text)
+      if (known !== undefined && !(known.value instanceof PageOverlay)) return known.value
+      const loaded = writeBuffer.cached(text) ?? readStored(this.#parts, bucket, record)
+      writeBuffer.cacheRead(record, loaded, text, true)
+      return loaded
+    }
+    const slice: TextSlicer = (start, end) => {
+      const cached = writeBuffer.cached(text)
+      return (cached === undefined ? stored.slice! : PatchedString.slicerOf(cached))(start, end)
+    }
+    return new UnloadedValue(stored, stored.sizeBytes, load, stored.slice && slice)
+  }
+
+  /** Returns a cached string as one on the disk if that has it in pages, so that a patch stores only its own pages. */
+  #preferPaged(
+    bucket: Bucket,
+    record: Uint8Array,
+    text: string,
+    known: StoredValue | undefined
+  ): StoredValue | undefined {
+    const { writeBuffer } = this.#parts
+    if (valueBytesOf(known) <= VALUE_PAGE_BYTES || known !== writeBuffer.cached(text)) return known
+    try {
+      const stored = peekStored(this.#parts, bucket, record)
+      return isPaged(stored) ? this.#throughCache(bucket, record, text, stored) : known
+    } catch (error) {
+      if (isReadError(error)) return known
+      throw error
+    }
+  }
+
+  /** Whether a record is known to be damaged. It can be repaired only while it stays the same, so it must not be patched. */
+  isDamaged(text: string): boolean {
+    return this.#parts.isDamaged(text)
   }
 
   /** The newest write to this record that is not on the disk yet, if any. See `WriteBuffer.unflushedWrite`. */
@@ -359,7 +415,7 @@ export class KvMachine implements KvMachineCore {
     if (write.op !== 'transaction') return
     const { database, checks, operations } = write.transaction
     let replaced: Set<string> | undefined
-    const need = (key: Uint8Array, what: 'head' | 'revision' | 'bytes'): void => {
+    const need = (key: Uint8Array, what: 'head' | 'revision' | 'expiry' | 'bytes'): void => {
       const keyBucket = bucketOf(key, database)
       if (!this.counts.holds(keyBucket)) return // the transaction is going to be rejected as `keys_apart`
       const { record, text } = locateKey(this.counts, keyBucket, database, key)
@@ -367,10 +423,11 @@ export class KvMachine implements KvMachineCore {
       if (!(stored instanceof UnloadedValue) || hasExpired(stored, this.counts.timeMs) || replaced?.has(text) === true)
         return
       if (what === 'head') (replaced ??= new Set()).add(text)
-      else if (what === 'bytes' || stored.revision === 0) readStored(this.#parts, keyBucket, record)
+      else if (what === 'expiry' ? !isPaged(stored) || this.isDamaged(text) : what === 'bytes' || stored.revision === 0)
+        void stored.value
     }
     for (const { key, kind } of checks) need(key, kind === 'value' ? 'bytes' : 'revision')
-    for (const { key, op } of operations) need(key, definitionOf(op).foundBytes === 'ignored' ? 'head' : 'bytes')
+    for (const { key, op } of operations) need(key, NEEDED[definitionOf(op).foundBytes])
     void this.#unlessExpired(this.idempotencyRecord(bucket, write.transaction))?.value
   }
 

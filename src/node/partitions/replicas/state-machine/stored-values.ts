@@ -1,5 +1,5 @@
 /** Reads single records of a state from the disk, without looking at the write buffer. */
-import { DecodeError } from '../../../../base/index.ts'
+import { DecodeError, keyText } from '../../../../base/index.ts'
 import type { Bucket } from '../../../../base/index.ts'
 import { decodeRecordHeader, decodeValueRecord, isHole } from '../../../../core/disk-format/index.ts'
 import { UnloadedValue } from '../../../../core/kv/index.ts'
@@ -60,7 +60,20 @@ export function peekStored(source: Source, bucket: Bucket, key: Uint8Array): Sto
       found instanceof Uint8Array
         ? decodeRecordHeader(storageKey, found)
         : decodeRecordHeader(storageKey, found.head, found.restBytes)
-    return new UnloadedValue(head, head.sizeBytes, () => readStored(source, bucket, key))
+    const isPaged = !(found instanceof Uint8Array) && found.isPaged === true && head.typeTag === undefined
+    const slice = isPaged ? (start: number, end: number) => readPart(source, bucket, key, start, end) : undefined
+    return new UnloadedValue(head, head.sizeBytes, () => readStored(source, bucket, key), slice)
+  } catch (error) {
+    throw named(error, bucket, key)
+  }
+}
+
+/** @throws {DiskError | UnreadableRecord} */
+function readPart({ disk, doubleBuffer }: Source, bucket: Bucket, key: Uint8Array, start: number, end: number): string {
+  try {
+    const part = disk.getPart?.(doubleBuffer.dataKey(bucket, key), start, end)
+    if (part === undefined) throw new DecodeError('a record that was just read has lost its pages')
+    return keyText(part)
   } catch (error) {
     throw named(error, bucket, key)
   }

@@ -1,6 +1,13 @@
-import { dataKey, encodeValueRecord, isSeparateValue, valueRecordParts } from '../../../../core/disk-format/index.ts'
+import {
+  dataKey,
+  encodeStringHead,
+  encodeValueRecord,
+  isSeparateValue,
+  valueRecordParts
+} from '../../../../core/disk-format/index.ts'
+import { PageOverlay } from '../../../../core/kv/index.ts'
 import type { AppliedBlock, StoredValue, UnflushedWrite, WriteBuffer } from '../../../../core/kv/index.ts'
-import { MultipartPut } from '../../../../ports/index.ts'
+import { MultipartPut, PagePut } from '../../../../ports/index.ts'
 import type { DiskOperation } from '../../../../ports/index.ts'
 import type { BucketDoubleBuffer } from '../../persistence/bucket-double-buffer.ts'
 import type { GroupCommit } from '../../persistence/group-commit.ts'
@@ -21,6 +28,8 @@ interface WriteBackParts {
 /** The disk operation that stores a record, or deletes it if `value` is undefined. */
 function encodeWrite(key: Uint8Array, value: StoredValue | undefined): DiskOperation {
   if (value === undefined) return { kind: 'delete', key }
+  if (value instanceof PageOverlay)
+    return new PagePut(key, value.takePages(), (rest) => encodeStringHead(key, value, rest))
   if (isSeparateValue(key, value)) return new MultipartPut(key, valueRecordParts(key, value))
   return { kind: 'put', key, value: encodeValueRecord(key, value) }
 }

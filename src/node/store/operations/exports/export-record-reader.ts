@@ -1,7 +1,7 @@
 import { DecodeError } from '../../../../base/index.ts'
 import type { Bucket } from '../../../../base/index.ts'
 import { decodeValueRecord } from '../../../../core/disk-format/index.ts'
-import { findInBlocks, recordText, treeRecordKey, treeRecordText } from '../../../../core/kv/index.ts'
+import { findInBlocks, PageOverlay, recordText, treeRecordKey, treeRecordText } from '../../../../core/kv/index.ts'
 import type { ChangeSet } from '../../../../core/kv/index.ts'
 import { readChangedPart, readPart } from '../../../../core/redis/index.ts'
 import type { DiffPosition, StoredCollection } from '../../../../core/redis/index.ts'
@@ -9,6 +9,8 @@ import type { ByteString, StoredValue } from '../../../../../protocols/kv/index.
 import { DamageError } from '../../../../ports/index.ts'
 import type { Damage } from '../../../../ports/index.ts'
 import type { FetchResult, FrozenState } from '../../../partitions/index.ts'
+
+const NO_BYTES = new Uint8Array(0)
 
 /** Replacements for damaged records, fetched from other replicas, by `recordText`. */
 export type RepairedRecords = Map<string, FetchResult>
@@ -89,10 +91,14 @@ export class ExportRecordReader {
     const { writeBuffer, doubleBuffer, readView } = this.#state
     const text = recordText(bucket, record)
     this.#unflushed ??= new Map(Array.from(writeBuffer.unflushed, (write) => [write.text, write.value]))
-    if (this.#unflushed.has(text)) return this.#unflushed.get(text)
+    const unflushed = this.#unflushed.get(text)
+    const key = doubleBuffer.dataKey(bucket, record)
+    // Only increments read single keys, and they do not repair: the next attempt reads all keys instead.
+    if (unflushed instanceof PageOverlay)
+      return unflushed.over(decodeValueRecord(key, readView.get(key) ?? NO_BYTES).value)
+    if (this.#unflushed.has(text)) return unflushed
     const inBlock = findInBlocks(writeBuffer.blocksOf(bucket), bucket, record)
     if (inBlock !== undefined) return inBlock.value
-    const key = doubleBuffer.dataKey(bucket, record)
     const fetched = repaired?.get(text)
     if (fetched?.kind === 'record') return decodeValueRecord(key, fetched.record)
     let bytes: Uint8Array | undefined

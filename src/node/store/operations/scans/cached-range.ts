@@ -1,6 +1,6 @@
 import { compareKeys, viewOf } from '../../../../base/index.ts'
 import type { BucketRange, Revision } from '../../../../base/index.ts'
-import { hasExpired, valueBytesOf } from '../../../../core/kv/index.ts'
+import { hasExpired, PageOverlay, valueBytesOf } from '../../../../core/kv/index.ts'
 import type { StoredValue } from '../../../../core/kv/index.ts'
 import { LARGE_VALUE_BYTES } from '../../../../core/disk-format/index.ts'
 import {
@@ -213,6 +213,12 @@ export class CachedRange {
   /** Updates the range after a write of a client's key was applied. `stored` is undefined for a deletion. */
   write(key: Uint8Array, stored: StoredValue | undefined): void {
     if (!isInSpan(this.span, key)) return
+    if (this.subject.values === 'all' && stored instanceof PageOverlay) {
+      this.#endBefore(key) // the value is not in memory
+      while (this.#keys.length > 0 && !isInSpan(this.span, this.#at(this.#keys.length - 1).key))
+        this.#remove(this.#keys.length - 1)
+      return
+    }
     if (this.#early !== undefined) {
       if (this.#early.length < EARLY_COUNT_MAX[stored === undefined ? 'deletions' : 'puts'])
         this.#early.push([key, stored])

@@ -1,12 +1,19 @@
 import { compareKeys } from '../../../../base/index.ts'
 import type { Bucket, BucketRange } from '../../../../base/index.ts'
 import { ALL_BUCKETS, dataRange, INDEX_SHARD_BUCKETS } from '../../../../core/disk-format/index.ts'
-import { isIndexedRecord, parseRecordKey, recordText, valueRecordKey } from '../../../../core/kv/index.ts'
+import { isIndexedRecord, PageOverlay, parseRecordKey, recordText, valueRecordKey } from '../../../../core/kv/index.ts'
 import type { StoredValue } from '../../../../core/kv/index.ts'
 import type { KeySpan } from '../../../../../protocols/kv/index.ts'
 import type { KeyRange, RangeRead, RangeResult } from '../../../../ports/index.ts'
 import type { StoreContext } from '../../context.ts'
-import { coversBucket, indexSpan, parseIndexKey, recordOf, splitByIndexShard } from '../../../partitions/index.ts'
+import {
+  coversBucket,
+  indexSpan,
+  parseIndexKey,
+  recordOf,
+  splitByIndexShard,
+  withOverlay
+} from '../../../partitions/index.ts'
 import type { BucketRecord, IndexedKey, RangeOutcome } from '../../../partitions/index.ts'
 import { isInSpan } from './key-spans.ts'
 
@@ -138,7 +145,8 @@ export class IndexReader {
         lookUps = listed.keys.map(({ bucket, key, generation }) => {
           const record = valueRecordKey(0, generation, key)
           const known = writeBuffer.get(bucket, record, recordText(bucket, record))
-          const storageKey = known === undefined ? doubleBuffer.dataKey(bucket, record) : undefined
+          const storageKey =
+            known === undefined || known.value instanceof PageOverlay ? doubleBuffer.dataKey(bucket, record) : undefined
           return { key, record, storageKey, stored: known?.value }
         })
         const keys = lookUps.flatMap(({ storageKey }) => storageKey ?? [])
@@ -192,7 +200,11 @@ function collect(read: SourceRead, listed: Candidates, lookUps: readonly LookUp[
     after = key
     const isOnDisk = entry !== undefined && compareKeys(entry.key, storageKey!) === 0
     if (isOnDisk) entryAt++
-    const found = isOnDisk ? recordOf(record, entry, true) : stored && { key: record, stored }
+    const onDisk = isOnDisk ? recordOf(record, entry, true) : undefined
+    const found =
+      stored instanceof PageOverlay
+        ? onDisk && withOverlay(onDisk, stored)
+        : (onDisk ?? (stored && { key: record, stored }))
     if (found === undefined) continue
     records.push(found)
     sizeBytes += record.length + found.stored.value.length

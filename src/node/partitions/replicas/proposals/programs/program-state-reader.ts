@@ -2,6 +2,7 @@ import type { Bucket } from '../../../../../base/index.ts'
 import { keyText } from '../../../../../base/index.ts'
 import { ALL_BUCKETS, LARGE_VALUE_BYTES } from '../../../../../core/disk-format/index.ts'
 import {
+  isPaged,
   locateKey,
   PatchedString,
   treeRecordKey,
@@ -31,7 +32,7 @@ export class ProgramStateReader implements Source {
   readonly #buckets = new Map<ByteString, Bucket>()
   readonly #tags = new Map<ByteString, ByteString>()
 
-  /** @param isReadOnly whether the programs log nothing, and so may read parts of values (`UnloadedRecord`) */
+  /** @param isReadOnly whether the programs log nothing, and so may always read parts of values */
   constructor(machine: KvMachine, database: number, isReadOnly = false) {
     this.#isReadOnly = isReadOnly
     this.database = database
@@ -65,11 +66,14 @@ export class ProgramStateReader implements Source {
     const bucket = this.bucketOf(key)
     const { record, text } = locateKey(this.#machine.counts, bucket, this.database, bytesOf(key))
     const stored = this.#machine.peekRecord(bucket, record, text)
-    if (!this.#isReadOnly || !(stored instanceof UnloadedValue)) return recordOf(stored)
-    return recordOf(stored, (start, end) => {
-      const part = this.#machine.readPart(bucket, record, start, end)
-      return part && keyText(part)
-    })
+    if (!isPaged(stored)) return recordOf(stored)
+    if (this.#isReadOnly) return recordOf(stored, stored.slice)
+    if (this.#machine.isDamaged(text)) return recordOf(stored)
+    // Watches get the whole value after a change of its bytes, so all of it must be readable.
+    return recordOf(
+      stored,
+      this.#machine.isWatched ? (start, end) => PatchedString.slicerOf(stored)(start, end) : stored.slice
+    )
   }
 
   /** Reads an internal record by its key within a bucket. */
