@@ -242,7 +242,7 @@ const TABLE: ReadonlyArray<readonly [family: string, sizes: Sizes, rows: string]
     SET string bytes`
   ],
   ['bitmap', MEGABYTE, 'GETBIT any-bitmap offset\nSETBIT any-bitmap offset bit'],
-  ['string', MEGABYTE, 'GETRANGE any-string index index+9\nEXPIRE any-string 86400']
+  ['string', MEGABYTE, 'GETRANGE any-string index index+9\nEXPIRE any-string 86400\nAPPEND any-string value']
 ]
 
 export const UNTIMED_COMMANDS: Untimed = {
