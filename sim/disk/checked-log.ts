@@ -1,4 +1,5 @@
-import { decodeValueHeader, describeKey, VALUE_PAGE_BYTES } from '../../src/core/disk-format/index.ts'
+import { VALUE_PAGE_BYTES } from '../../src/base/index.ts'
+import { decodeValueHeader, describeKey } from '../../src/core/disk-format/index.ts'
 import { DamageError, DiskError, isCleared, PagePut } from '../../src/ports/index.ts'
 import type {
   ClearedRange,

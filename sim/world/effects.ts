@@ -64,6 +64,7 @@ export class CrashCountdown {
  * have no effect.
  */
 export class ProcessDisk implements Disk {
+  declare readonly getPart?: NonNullable<Disk['getPart']>
   readonly #disk: Disk
   readonly #budget: CrashCountdown
   readonly #submitted: (operations: readonly DiskOperation[]) => void
@@ -72,6 +73,7 @@ export class ProcessDisk implements Disk {
     this.#disk = disk
     this.#budget = budget
     this.#submitted = submitted
+    if (disk.getPart !== undefined) this.getPart = disk.getPart.bind(disk)
   }
 
   get batchBytesMax(): number {
@@ -84,10 +86,6 @@ export class ProcessDisk implements Disk {
 
   peek(key: Uint8Array): Uint8Array | ValueHead | undefined {
     return this.#disk.peek === undefined ? this.#disk.get(key) : this.#disk.peek(key)
-  }
-
-  getPart(key: Uint8Array, start: number, end: number): Uint8Array | undefined {
-    return this.#disk.getPart?.(key, start, end)
   }
 
   write(given: Iterable<DiskOperation>, done: (error: DiskError | undefined) => void): void {

@@ -1,5 +1,12 @@
 /** An edit copies a page, and a pointer for each page: 2,048 for the largest value. */
 export const PAGE_LENGTH = 4096
+/**
+ * The disk stores a long value in pages of this many bytes, each with its own CRC (`src/disk/log/DESIGN.md`). A change
+ * writes at least one page, and a reference to all of them.
+ */
+export const VALUE_PAGE_BYTES = 16 * 1024
+/** A value with fewer pages is stored in one piece, because reading or writing all of it costs little more. */
+export const PAGE_COUNT_MIN = 4
 const NO_PAGES: readonly string[] = []
 
 /** Returns the characters from `start` up to `end`, both of which are within the text. */

@@ -3,6 +3,7 @@
  * lists them while some of their pages are only in the write buffer.
  */
 import type { Operation, Words } from '../../../protocols/kv/index.ts'
+import { VALUE_PAGE_BYTES } from '../../../src/base/index.ts'
 import { bytesOf } from '../text.ts'
 import { keyOf, requestOf, stepOf, withMark } from './collections.ts'
 import { readScan } from './scans.ts'
@@ -16,7 +17,6 @@ const SPACES = [
   { database: 24, tag: undefined }
 ] as const
 const NAMES = ['a', 'b']
-const PAGE_BYTES = 16 * 1024
 /** So long that the end of a run does not wait for it. */
 const TTL_MS = 400 * 86_400_000
 
@@ -71,11 +71,15 @@ export class LargeStringWorkload extends SimulatedClient {
 
   /** Mostly near the end of a page, where an edit may span two. Few places, so that edits also undo each other. */
   #offset(): number {
-    return Math.max(0, PAGE_BYTES * this.random.below(7) + this.pick([-2, 0, 4096]))
+    return Math.max(0, VALUE_PAGE_BYTES * this.random.below(7) + this.pick([-2, 0, 4096]))
   }
 
   #setting(key: string): Words {
-    return ['set', key, this.unique().padEnd(4 * PAGE_BYTES + this.pick([0, 100, PAGE_BYTES]), this.unique())]
+    return [
+      'set',
+      key,
+      this.unique().padEnd(4 * VALUE_PAGE_BYTES + this.pick([0, 100, VALUE_PAGE_BYTES]), this.unique())
+    ]
   }
 
   #reading(key: string): Words {

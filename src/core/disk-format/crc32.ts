@@ -1,10 +1,5 @@
 import { crc32 as nativeCrc32 } from 'node:zlib'
-
-/**
- * A long value is stored in pages of this many bytes, each with its own CRC (`src/disk/log/DESIGN.md`). A change writes
- * at least one page, and a reference to all of them.
- */
-export const VALUE_PAGE_BYTES = 16 * 1024
+import { VALUE_PAGE_BYTES } from '../../base/index.ts'
 
 /** The CRC-32 polynomial, bit-reversed: in this file, the highest bit is the coefficient of x^0. */
 const POLYNOMIAL = 0xedb88320

@@ -4,7 +4,7 @@
  * entries, hard states and cluster maps, in src/core/kv for sessions, and in this folder for all other records.
  * `protocols/disk/disk.proto` is the schema of the metadata records.
  */
-export { combineCrcs, crc32, crc32OfPages, crc32OfPart, noteVerifiedTail, VALUE_PAGE_BYTES } from './crc32.ts'
+export { combineCrcs, crc32, crc32OfPages, crc32OfPart, noteVerifiedTail } from './crc32.ts'
 export * from './key-layout.ts'
 export * from './history-records.ts'
 export * from './key-parser.ts'

@@ -1,5 +1,5 @@
-import { GIB, KIB, MIB } from '../../base/index.ts'
-import { LARGE_VALUE_BYTES, VALUE_PAGE_BYTES } from '../../core/disk-format/index.ts'
+import { GIB, KIB, MIB, VALUE_PAGE_BYTES } from '../../base/index.ts'
+import { LARGE_VALUE_BYTES } from '../../core/disk-format/index.ts'
 
 export interface SegmentLogOptions {
   /**

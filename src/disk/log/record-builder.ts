@@ -1,4 +1,4 @@
-import { keyText } from '../../base/index.ts'
+import { keyText, PAGE_COUNT_MIN } from '../../base/index.ts'
 import {
   combineCrcs,
   crc32OfPages,
@@ -13,7 +13,7 @@ import { attempt, UNREADABLE } from './errors.ts'
 import type { SegmentLogOptions } from './options.ts'
 import { OperationWriter } from './operations.ts'
 import { HEADER_BYTES } from './record.ts'
-import { decodeChunks, isExtent, isPaged, isReference, PAGE_COUNT_MIN, sizeOf } from './reference.ts'
+import { decodeChunks, isExtent, isPaged, isReference, sizeOf } from './reference.ts'
 import type { Chunk, Position } from './reference.ts'
 import type { SegmentManager } from './segment-manager.ts'
 

@@ -2,7 +2,7 @@
  * Encodes and decodes references. If a value's bytes are in segment files, the database stores a reference to them in
  * place of the value.
  */
-import { Reader, unlessUndecodable, type Writer } from '../../base/index.ts'
+import { PAGE_COUNT_MIN, Reader, unlessUndecodable, type Writer } from '../../base/index.ts'
 import { combineCrcs, decodeWithChecksum } from '../../core/disk-format/index.ts'
 import type { Damage, DiskEntry, ValueHead } from '../../ports/index.ts'
 import { attempt, decodeOrCorrupt } from './errors.ts'
@@ -47,9 +47,6 @@ export function coalesce<Kind extends Chunk>(chunks: readonly Kind[]): ReadonlyA
   }
   return joined
 }
-
-/** A value with fewer pages is stored in one piece, because reading or writing all of it costs little more. */
-export const PAGE_COUNT_MIN = 4
 
 /** Whether the chunks are a head and pages, of which only the last may be short. */
 export const isPaged = (chunks: readonly Chunk[], pageBytes: number): boolean =>

@@ -1,5 +1,4 @@
-import type { TextSlicer } from '../../../base/index.ts'
-import { VALUE_PAGE_BYTES } from '../../disk-format/index.ts'
+import { VALUE_PAGE_BYTES, type TextSlicer } from '../../../base/index.ts'
 import { COST } from '../work-meter.ts'
 import type { WorkMeter } from '../work-meter.ts'
 import type { UnloadedRecord } from './source.ts'

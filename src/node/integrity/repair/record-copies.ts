@@ -1,13 +1,12 @@
 /** Reads this node's copy of a record, and checks whether another member's copy is the same record. */
-import { DecodeError, keyText, unlessUndecodable } from '../../../base/index.ts'
+import { DecodeError, keyText, unlessUndecodable, VALUE_PAGE_BYTES } from '../../../base/index.ts'
 import {
   computeChecksum,
   decodeRecordHeader,
   decodeValueRecord,
   encodeHole,
   encodeValueRecord,
-  isHole,
-  VALUE_PAGE_BYTES
+  isHole
 } from '../../../core/disk-format/index.ts'
 import type { RecordHeader } from '../../../core/disk-format/index.ts'
 import { PageOverlay, recordText } from '../../../core/kv/index.ts'

@@ -1,4 +1,11 @@
-import { emptySlice, hasBucket, toLogIndex, toRevision } from '../../../../base/index.ts'
+import {
+  emptySlice,
+  hasBucket,
+  PAGE_COUNT_MIN,
+  toLogIndex,
+  toRevision,
+  VALUE_PAGE_BYTES
+} from '../../../../base/index.ts'
 import type {
   Bucket,
   Epoch,
@@ -44,7 +51,6 @@ import {
   encodeReplicaState,
   replicaStateKey,
   sessionKey,
-  VALUE_PAGE_BYTES,
   verifiedPayload,
   withChecksum
 } from '../../../../core/disk-format/index.ts'
@@ -349,8 +355,13 @@ export class KvMachine implements KvMachineCore {
     text: string,
     known: StoredValue | undefined
   ): StoredValue | undefined {
-    const { writeBuffer } = this.#parts
-    if (valueBytesOf(known) <= VALUE_PAGE_BYTES || known !== writeBuffer.cached(text)) return known
+    const { disk, writeBuffer } = this.#parts
+    if (
+      valueBytesOf(known) < PAGE_COUNT_MIN * VALUE_PAGE_BYTES ||
+      disk.getPart === undefined ||
+      known !== writeBuffer.cached(text)
+    )
+      return known
     try {
       const stored = peekStored(this.#parts, bucket, record)
       return isPaged(stored) ? this.#throughCache(bucket, record, text, stored) : known
