@@ -127,12 +127,12 @@ export class CheckedLog implements OpenDisk {
     return found
   }
 
-  getPart(key: Uint8Array, start: number, end: number): Uint8Array | undefined {
-    const found = this.#read(() => this.#log.getPart(key, start, end))
+  getPart(key: Uint8Array, start: number, end: number, peeked?: ValueHead): Uint8Array | undefined {
+    const found = this.#read(() => this.#log.getPart(key, start, end, peeked))
     if (found === undefined) return undefined
     this.#host.count('parts of values read')
-    const rest = this.#host.model.get(key)?.subarray((this.peek(key) as ValueHead).head.length)
-    if (!isSame(found, rest?.subarray(start, end))) this.#host.broken(`a part of ${describeKey(key)} is wrong`)
+    const rest = decodeValueHeader(key, this.#host.model.get(key) ?? new Uint8Array(0)).value
+    if (!isSame(found, rest.subarray(start, end))) this.#host.broken(`a part of ${describeKey(key)} is wrong`)
     return found
   }
 

@@ -282,9 +282,10 @@ export interface Disk {
   /**
    * Reads and verifies a part of what follows a value's head. Undefined unless the value `isPaged`.
    * @param start below `end`, which is at most `ValueHead.restBytes`
+   * @param peeked what `peek` has returned for the key. It saves a lookup, if nothing has been written since
    * @throws as `get` does
    */
-  getPart?(key: Uint8Array, start: number, end: number): Uint8Array | undefined
+  getPart?(key: Uint8Array, start: number, end: number, peeked?: ValueHead): Uint8Array | undefined
   /**
    * Writes all operations or none, and calls `done` once they are durable (fsync), never before this call returns.
    * Batches are applied in the order of the calls. After an error nothing more is written: every later call fails too.

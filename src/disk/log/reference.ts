@@ -109,17 +109,16 @@ function readChunks(reader: Reader): Chunk[] {
  * A large value may be stored with its first bytes (its head) in LevelDB and the rest in a segment file. For such a
  * value, returns the head and the size of the rest. Otherwise undefined.
  */
-function headOf(stored: DiskEntry, pageBytes?: number): ValueHead | undefined {
+function headOf(stored: DiskEntry): (ValueHead & { readonly chunks: readonly Chunk[] }) | undefined {
   if (!isReference(stored.value)) return undefined
   const chunks = attempt(() => decodeChunks(stored)) // `ValueLoader` reports damage when the value is loaded
   if (!Array.isArray(chunks) || chunks.length < 2 || isExtent(chunks[0]!)) return undefined
-  const head = { head: chunks[0]!, restBytes: sizeOf(chunks) - chunks[0]!.length }
-  return pageBytes !== undefined && isPaged(chunks, pageBytes) ? { ...head, isPaged: true } : head
+  return { head: chunks[0]!, restBytes: sizeOf(chunks) - chunks[0]!.length, chunks }
 }
 
 /** Like `headOf`, for a reader that needs no large values: a smaller one is cheap to load, and is often needed later. */
-export function largeHeadOf(stored: DiskEntry, bytesMin: number, pageBytes?: number): ValueHead | undefined {
-  const head = headOf(stored, pageBytes)
+export function largeHeadOf(stored: DiskEntry, bytesMin: number): ReturnType<typeof headOf> {
+  const head = headOf(stored)
   return head !== undefined && head.restBytes >= bytesMin ? head : undefined
 }
 
@@ -128,8 +127,11 @@ export function largeHeadOf(stored: DiskEntry, bytesMin: number, pageBytes?: num
  * loaded.
  */
 export function describeDamage(stored: DiskEntry, reason: string): Damage {
-  const head = headOf(stored)
-  return head === undefined ? { key: stored.key, reason, bytes: stored.value } : { key: stored.key, reason, head }
+  const found = headOf(stored)
+  const { key, value: bytes } = stored
+  return found === undefined
+    ? { key, reason, bytes }
+    : { key, reason, head: { head: found.head, restBytes: found.restBytes } }
 }
 
 /** Only for limiting a read, so the reference is not verified: `ValueLoader` does that. */

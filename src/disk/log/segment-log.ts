@@ -22,7 +22,7 @@ import { LostValueFinder } from './lost-value-finder.ts'
 import type { SegmentLogOptions } from './options.ts'
 import type { RangesDone } from './range-reads.ts'
 import { largeHeadOf, isExtent, isPaged, decodeChunks } from './reference.ts'
-import type { Extent, Position } from './reference.ts'
+import type { Chunk, Extent, Position } from './reference.ts'
 import { loadValue, LogReadView, getStoredValue } from './read-view.ts'
 import { LogWriter } from './writer.ts'
 
@@ -36,6 +36,13 @@ const CHECKPOINT_TICKS = 5
 export interface LogProgress {
   readonly end: Position
   readonly checkpoint: Position
+}
+
+/** The head of a value in pages, and where those were when the log ended at `readAt`. */
+interface PagedHead extends ValueHead {
+  readonly stored: DiskEntry
+  readonly chunks: readonly Chunk[]
+  readonly readAt: Position
 }
 
 export interface SegmentLogParts {
@@ -101,23 +108,27 @@ export class SegmentLog implements Disk {
     return loadValue(files, key, getStoredValue(this.#writer.memtable, database, key))
   }
 
-  getPart(key: Uint8Array, start: number, end: number): Uint8Array | undefined {
-    const { files, database } = this.#parts
-    const value = getStoredValue(this.#writer.memtable, database, key)
-    const chunks = value && attempt(() => decodeChunks({ key, value }))
-    const pageBytes = this.#pageBytes
-    if (!Array.isArray(chunks) || !isPaged(chunks, pageBytes)) return undefined
+  getPart(key: Uint8Array, start: number, end: number, peeked?: ValueHead): Uint8Array | undefined {
+    const isCurrent = (peeked as PagedHead | undefined)?.readAt === this.#writer.segments.end
+    const found = isCurrent ? peeked : this.peek(key)
+    if (found === undefined || !('readAt' in found)) return undefined
+    const [{ stored, chunks }, pageBytes] = [found as PagedHead, this.#pageBytes]
     const first = Math.floor(start / pageBytes)
-    const pages = loadSync(files, { key, value: value! }, chunks.slice(1 + first, 1 + Math.ceil(end / pageBytes)))
+    const pages = loadSync(this.#parts.files, stored, chunks.slice(1 + first, 1 + Math.ceil(end / pageBytes)))
     return pages.subarray(start - first * pageBytes, end - first * pageBytes)
   }
 
-  peek(key: Uint8Array): Uint8Array | ValueHead | undefined {
+  peek(key: Uint8Array): Uint8Array | ValueHead | PagedHead | undefined {
     const value = getStoredValue(this.#writer.memtable, this.#parts.database, key)
     if (value === undefined) return undefined
-    const found =
-      largeHeadOf({ key, value }, this.#largeValueBytes, this.#pageBytes) ??
-      attempt(() => loadValue(this.#parts.files, key, value))
+    const stored = { key, value }
+    const large = largeHeadOf(stored, this.#largeValueBytes)
+    if (large !== undefined) {
+      const { head, restBytes, chunks } = large
+      if (!isPaged(chunks, this.#pageBytes)) return { head, restBytes }
+      return { head, restBytes, isPaged: true, stored, chunks, readAt: this.#writer.segments.end }
+    }
+    const found = attempt(() => loadValue(this.#parts.files, key, value))
     if (!(found instanceof DiskError)) return found
     // A value whose bytes are lost can still be replaced.
     if (found instanceof DamageError && found.damage.head !== undefined) return found.damage.head

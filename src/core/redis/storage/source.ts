@@ -21,6 +21,8 @@ export interface UnloadedRecord {
   readonly load: () => TextSlicer
   /** Reads only a part. Given only if the replicas need no more than the changed pages to apply a change. */
   readonly readPart: TextSlicer | undefined
+  /** Whether a page must be read only once: a patch is computed from it later, when a failure could not be undone. */
+  readonly keepsPages: boolean
 }
 
 export type TreeRecord = Pick<SourceRecord, 'sizeBytes' | 'isLost' | 'read'>

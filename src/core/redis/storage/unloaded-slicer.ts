@@ -3,32 +3,35 @@ import { COST } from '../work-meter.ts'
 import type { WorkMeter } from '../work-meter.ts'
 import type { UnloadedRecord } from './source.ts'
 
-/** Once its pages have been read up to this share, a record is loaded. So one that is in demand gets into the cache. */
+/** Once its parts have cost this share of a record, it is loaded. So one that is in demand gets into the cache. */
 const PARTS_SHARE_MAX = 1 / 4
 
-/**
- * Slices a large record of `length` bytes that is on the disk. A part that was read once is not read again, so it
- * cannot fail later. @throws what loading the record throws, and {LimitError}
- */
-export function openUnloaded({ load, readPart }: UnloadedRecord, length: number, work: WorkMeter): TextSlicer {
+/** Slices a large record of `length` bytes that is on the disk. @throws what loading it throws, and {LimitError} */
+export function openUnloaded(
+  { load, readPart, keepsPages }: UnloadedRecord,
+  length: number,
+  work: WorkMeter
+): TextSlicer {
   const loadAll = (): TextSlicer => {
     work.spend(COST.byte * length)
     return load()
   }
   if (readPart === undefined) return loadAll()
   let loaded: TextSlicer | undefined
+  let leftBytes = PARTS_SHARE_MAX * length
+  const slice: TextSlicer = (start, end) => {
+    leftBytes -= Math.max(VALUE_PAGE_BYTES, end - start)
+    if (leftBytes < 0) return (loaded ??= loadAll())(start, end)
+    work.spend(2 * COST.read)
+    return readPart(start, end)
+  }
+  if (!keepsPages) return slice
   const pages = new Map<number, string>()
   return (start, end) => {
     const from = start - (start % VALUE_PAGE_BYTES)
     let text = ''
-    for (let at = from; loaded === undefined && at < end; at += VALUE_PAGE_BYTES) {
-      if (!pages.has(at) && pages.size * VALUE_PAGE_BYTES + end - at > PARTS_SHARE_MAX * length) loaded = loadAll()
-      else
-        text += pages.getOrInsertComputed(at, () => {
-          work.spend(2 * COST.read)
-          return readPart(at, Math.min(length, at + VALUE_PAGE_BYTES))
-        })
-    }
+    for (let at = from; loaded === undefined && at < end; at += VALUE_PAGE_BYTES)
+      text += pages.getOrInsertComputed(at, () => slice(at, Math.min(length, at + VALUE_PAGE_BYTES)))
     return loaded === undefined ? text.slice(start - from, end - from) : loaded(start, end)
   }
 }

@@ -1,11 +1,11 @@
 /** Reads single records of a state from the disk, without looking at the write buffer. */
 import { DecodeError, keyText } from '../../../../base/index.ts'
-import type { Bucket } from '../../../../base/index.ts'
+import type { Bucket, TextSlicer } from '../../../../base/index.ts'
 import { decodeRecordHeader, decodeValueRecord, isHole } from '../../../../core/disk-format/index.ts'
 import { UnloadedValue } from '../../../../core/kv/index.ts'
 import type { StoredValue } from '../../../../core/kv/index.ts'
 import { DamageError } from '../../../../ports/index.ts'
-import type { DiskReader } from '../../../../ports/index.ts'
+import type { DiskReader, ValueHead } from '../../../../ports/index.ts'
 import type { BucketDoubleBuffer } from '../../persistence/bucket-double-buffer.ts'
 
 interface Source {
@@ -61,21 +61,22 @@ export function peekStored(source: Source, bucket: Bucket, key: Uint8Array): Sto
         ? decodeRecordHeader(storageKey, found)
         : decodeRecordHeader(storageKey, found.head, found.restBytes)
     const isPaged = !(found instanceof Uint8Array) && found.isPaged === true && head.typeTag === undefined
-    const slice = isPaged ? (start: number, end: number) => readPart(source, bucket, key, start, end) : undefined
+    const slice = isPaged ? slicerOf(source, bucket, key, found) : undefined
     return new UnloadedValue(head, head.sizeBytes, () => readStored(source, bucket, key), slice)
   } catch (error) {
     throw named(error, bucket, key)
   }
 }
 
-/** @throws {DiskError | UnreadableRecord} */
-function readPart({ disk, doubleBuffer }: Source, bucket: Bucket, key: Uint8Array, start: number, end: number): string {
-  try {
-    const part = disk.getPart?.(doubleBuffer.dataKey(bucket, key), start, end)
-    if (part === undefined) throw new DecodeError('a record that was just read has lost its pages')
-    return keyText(part)
-  } catch (error) {
-    throw named(error, bucket, key)
+function slicerOf({ disk, doubleBuffer }: Source, bucket: Bucket, key: Uint8Array, peeked: ValueHead): TextSlicer {
+  return (start, end) => {
+    try {
+      const part = disk.getPart?.(doubleBuffer.dataKey(bucket, key), start, end, peeked)
+      if (part === undefined) throw new DecodeError('a record that was just read has lost its pages')
+      return keyText(part)
+    } catch (error) {
+      throw named(error, bucket, key)
+    }
   }
 }
 

@@ -67,7 +67,7 @@ export class ProgramStateReader implements Source {
     const { record, text } = locateKey(this.#machine.counts, bucket, this.database, bytesOf(key))
     const stored = this.#machine.peekRecord(bucket, record, text)
     if (!isPaged(stored)) return recordOf(stored)
-    if (this.#isReadOnly) return recordOf(stored, stored.slice)
+    if (this.#isReadOnly) return recordOf(stored, stored.slice, false)
     if (this.#machine.isDamaged(text)) return recordOf(stored)
     // Watches get the whole value after a change of its bytes, so all of it must be readable.
     return recordOf(
@@ -117,7 +117,11 @@ export function openAppliedKeyspace(machine: KvMachine, database: number): Keysp
   return new Keyspace(new ProgramStateReader(machine, database), clock, new WorkMeter())
 }
 
-function recordOf(stored: StoredValue | undefined, readPart?: UnloadedRecord['readPart']): SourceRecord | undefined {
+function recordOf(
+  stored: StoredValue | undefined,
+  readPart?: UnloadedRecord['readPart'],
+  keepsPages = true
+): SourceRecord | undefined {
   if (stored === undefined) return undefined
   const { revision, expiresAtMs, typeTag } = stored
   const sizeBytes = valueBytesOf(stored)
@@ -125,6 +129,7 @@ function recordOf(stored: StoredValue | undefined, readPart?: UnloadedRecord['re
   // Small values are always loaded into memory, so a small value that is not loaded must have been lost to disk damage.
   const isLost = !isLarge && !isLoaded
   const slice = isLarge && isLoaded ? PatchedString.slicerOf(stored) : undefined
-  const unloaded = isLarge && !isLoaded ? { load: () => PatchedString.slicerOf(stored), readPart } : undefined
+  const unloaded =
+    isLarge && !isLoaded ? { load: () => PatchedString.slicerOf(stored), readPart, keepsPages } : undefined
   return { revision, expiresAtMs, typeTag, sizeBytes, isLost, read: () => keyText(stored.value), slice, unloaded }
 }
