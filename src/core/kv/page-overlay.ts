@@ -6,6 +6,9 @@ import { keepsPositions, patchText } from './patches.ts'
 import type { StoredValue } from './types.ts'
 import { isPaged, UnloadedValue } from './unloaded-value.ts'
 
+/** The memory for the place of one page on the disk, which the origin keeps. */
+const PAGE_OVERHEAD_BYTES = 80
+
 type Fields = Pick<StoredValue, 'revision' | 'expiresAtMs'>
 
 /** What the successive versions of a string share. */
@@ -47,8 +50,9 @@ export class PageOverlay extends UnloadedValue {
     return new PageOverlay(fields, { base: before, taken }, patchText(taken, patch))
   }
 
+  /** The memory that this version takes. */
   get heldBytes(): number {
-    return this.#text.changedBytes
+    return this.#text.changedBytes + PAGE_OVERHEAD_BYTES * Math.ceil(this.sizeBytes / VALUE_PAGE_BYTES)
   }
 
   /** @throws what reading the value on the disk throws */
@@ -58,7 +62,7 @@ export class PageOverlay extends UnloadedValue {
 
   /** The whole value, given the bytes that the disk had at any time while this was the newest version. */
   over(bytes: Uint8Array): StoredValue {
-    const value = this.heldBytes === 0 ? bytes : this.#text.toBytes(bytes)
+    const value = this.#text.changedBytes === 0 ? bytes : this.#text.toBytes(bytes)
     return storedValue(value, this.revision, this.expiresAtMs, STRING_TAG)
   }
 

@@ -141,10 +141,6 @@ const isIn = (segment: number, chunk: Chunk): chunk is Extent => isExtent(chunk)
 export class SegmentCleaner {
   readonly #writer: LogWriter
   readonly #database: Disk
-  /**
-   * Reads the database without filling its cache. Most keys that the cleaner looks up are dead, and their blocks would
-   * evict those that clients read.
-   */
   readonly #files: SegmentFiles
   readonly #options: SegmentLogOptions
   readonly #log: Logger

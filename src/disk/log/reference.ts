@@ -30,7 +30,7 @@ export const sizeOf = (chunks: readonly Chunk[]): number => chunks.reduce((sum, 
 
 /** Joins the extents that follow each other in a file, as the pages of a value do until some are replaced. */
 export function coalesce<Kind extends Chunk>(chunks: readonly Kind[]): ReadonlyArray<Kind | Extent> {
-  if (chunks.length < 2) return chunks
+  if (chunks.length < 3) return chunks // most values are a head and one extent
   const joined: Array<Kind | Extent> = []
   for (const chunk of chunks) {
     const last = joined.at(-1)

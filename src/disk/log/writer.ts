@@ -223,7 +223,11 @@ export class LogWriter {
     return builder
   }
 
-  /** A key's value or reference. Fills no cache, because the cleaner looks up many keys. @throws {DiskError} */
+  /**
+   * A key's value or reference. Fills no cache: most keys that the cleaner looks up are dead, and their blocks would
+   * evict those that clients read.
+   * @throws {DiskError}
+   */
   readonly getStored = (key: Uint8Array): Uint8Array | undefined => getStoredValue(this.memtable, this.#lookups, key)
 
   /** Marks an append as in progress, which holds back other jobs. Returns the append's completion callback. */

@@ -341,7 +341,7 @@ export class Keyspace {
   writeExpiry(key: ByteString, expiresAtMs: number | undefined): void {
     const entry = this.find(key)!
     if (entry.expiresAtMs === expiresAtMs) return
-    entry.content.slice(this.work, 0, 0) // unless it is in pages, replicas write the value again, so it must be readable
+    entry.content.slice(this.work, 0, 0) // loads a value without pages, which replicas have to write again
     this.#keys.set(key, { type: entry.type, revision: entry.revision, expiresAtMs, content: entry.content })
   }
 

@@ -157,8 +157,8 @@ export class RecordContent {
 
   /**
    * Computes the patch that turns `before` into this content, which must be newly written. Never reads from the disk:
-   * it compares only with bytes that are already loaded (`readPatchedRange`). The patch may have `Patch.overwrites` only if this content was
-   * made by `ofRoot` or `overwrite`, or by `ofNode` from a branch, or after `allowOverwrites`.
+   * it compares only with bytes that are already loaded (`readPatchedRange`). The patch may have `Patch.overwrites`
+   * only if this content was made by `ofRoot` or `overwrite`, or by `ofNode` from a branch, or after `allowOverwrites`.
    */
   patchFrom(before: RecordContent | undefined): Patch {
     if (before === this) return { keptStart: this.length, keptEnd: 0, bytes: NO_BYTES }
