@@ -290,6 +290,8 @@ export class DamageInjector {
     if (
       own === undefined ||
       revisionOf(own) < revisionOf(record) ||
+      // Internal records have no revision, so another content may well be an older one.
+      (revisionOf(record) === 0 && Buffer.compare(own.value, record.value) !== 0) ||
       disk.badRecords(singleKeyRange(own.key)).length > 0
     )
       return false
