@@ -9,6 +9,7 @@ runsAsExpected('the main scenarios', '5', [
   'rolling-restart.yaml',
   'late-node-snapshot.yaml',
   'scale-up-and-down.yaml',
+  'pages-of-strings.yaml',
   'store-expiry.yaml',
   'store-scans-and-watches.yaml',
   'token-revoked-unheard.yaml',
