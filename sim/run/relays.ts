@@ -27,7 +27,8 @@ export function findRouteViolation(world: World, nodes: readonly VirtualNode[]):
   for (const [one, other] of pairsOf(nodes)) {
     const pair = `${one.name} and ${other.name}`
     if (one.transport?.isConnected(other.peer) !== true) return `${pair} are not connected`
-    const relay = nodes.find(({ peer }) => peer === one.transport?.relayOf(other.peer))?.name
+    // The relay may be a node that was restarting when `nodes` was listed.
+    const relay = world.running().find(({ peer }) => peer === one.transport?.relayOf(other.peer))?.name
     if (relay !== undefined && world.network.hasDirectRoute(one.address, other.address))
       return `${pair} are relayed by ${relay}, although a direct way is open`
     for (const { name, members } of reports) {
