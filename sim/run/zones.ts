@@ -205,9 +205,12 @@ function preferredBy(nodes: ReadonlyArray<{ readonly preferredZone?: string }>):
 export function findSpreadViolation(context: SafetyContext, nodes: readonly VirtualNode[]): string | undefined {
   const map = newestMap(nodes)
   if (map === undefined) return 'no node has a map'
+  // A lost member holds back an upgrade from cluster version 1, whose map has no machines.
+  const isFirstVersion = nodes.every(({ driver }) => driver?.status().clusterVersion.current === 1)
+  const levels = LEVELS.filter((level) => level !== 'machine' || !isFirstVersion)
   for (const { name, peer, zones } of nodes) {
     const member = map.members.find((each) => each.peer === peer)
-    if (LEVELS.some((level) => member?.[level] !== zones[level]) || member?.preferredZone !== zones.preferredZone)
+    if (levels.some((level) => member?.[level] !== zones[level]) || member?.preferredZone !== zones.preferredZone)
       return `${name} was started with ${JSON.stringify(zones)}, but the map has ${JSON.stringify(member)}`
   }
   const preferred = preferredBy(map.members.filter(({ leaving }) => !leaving))
