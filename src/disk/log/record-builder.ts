@@ -13,7 +13,7 @@ import { attempt, UNREADABLE } from './errors.ts'
 import type { SegmentLogOptions } from './options.ts'
 import { OperationWriter } from './operations.ts'
 import { HEADER_BYTES } from './record.ts'
-import { decodeChunks, isExtent, isPaged, isReference, sizeOf } from './reference.ts'
+import { decodeChunks, hasPageLayout, isExtent, isReference, sizeOf } from './reference.ts'
 import type { Chunk, Position } from './reference.ts'
 import type { SegmentManager } from './segment-manager.ts'
 
@@ -126,7 +126,8 @@ export class RecordBuilder {
   }
 
   #replacePages({ key, pages, encodeHead }: PagePut, chunks: readonly Chunk[]): Chunk[] {
-    if (!isPaged(chunks, this.#options.pageBytes)) throw new DiskError('corrupt', `${describeKey(key)} has no pages`)
+    if (!hasPageLayout(chunks, this.#options.pageBytes))
+      throw new DiskError('corrupt', `${describeKey(key)} has no pages`)
     const rest = chunks.slice(1)
     for (const [index, page] of pages) rest[index] = page
     const crc = rest.reduce((sum, page) => (isExtent(page) ? combineCrcs(sum, page) : crc32OfPart(page, sum)), 0)

@@ -49,7 +49,7 @@ export function coalesce<Kind extends Chunk>(chunks: readonly Kind[]): ReadonlyA
 }
 
 /** Whether the chunks are a head and pages, of which only the last may be short. */
-export const isPaged = (chunks: readonly Chunk[], pageBytes: number): boolean =>
+export const hasPageLayout = (chunks: readonly Chunk[], pageBytes: number): boolean =>
   chunks.length > PAGE_COUNT_MIN &&
   chunks.every((chunk, at) =>
     at === 0 ? !isExtent(chunk) : at === chunks.length - 1 ? chunk.length <= pageBytes : chunk.length === pageBytes

@@ -21,7 +21,7 @@ import { loadSync } from './loader.ts'
 import { LostValueFinder } from './lost-value-finder.ts'
 import type { SegmentLogOptions } from './options.ts'
 import type { RangesDone } from './range-reads.ts'
-import { largeHeadOf, isExtent, isPaged, decodeChunks } from './reference.ts'
+import { largeHeadOf, hasPageLayout, isExtent, decodeChunks } from './reference.ts'
 import type { Chunk, Extent, Position } from './reference.ts'
 import { loadValue, LogReadView, getStoredValue } from './read-view.ts'
 import { LogWriter } from './writer.ts'
@@ -125,7 +125,7 @@ export class SegmentLog implements Disk {
     const large = largeHeadOf(stored, this.#largeValueBytes)
     if (large !== undefined) {
       const { head, restBytes, chunks } = large
-      if (!isPaged(chunks, this.#pageBytes)) return { head, restBytes }
+      if (!hasPageLayout(chunks, this.#pageBytes)) return { head, restBytes }
       return { head, restBytes, isPaged: true, stored, chunks, readAt: this.#writer.segments.end }
     }
     const found = attempt(() => loadValue(this.#parts.files, key, value))
