@@ -343,6 +343,7 @@ export class WriteAdmission {
       for (const { op, key } of operations) {
         const { foundBytes } = definitionOf(op)
         // A replica reads a value only once for repeated changes of its expiry, unless another operation aborts them.
+        // It does not read a paged one at all.
         const isLoneExpiry = foundBytes === 'rewritten' && operations.length === 1
         read(key, foundBytes === 'returned' || foundBytes === 'rewritten', isLoneExpiry)
       }
